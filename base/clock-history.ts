@@ -3,6 +3,7 @@
 
 import * as v from 'valibot'
 import type { Infer } from './schema.ts'
+import { dayMs } from './time-units.ts'
 
 const jump = v.object({
   /** Running time at the jump. */
@@ -29,7 +30,6 @@ export interface DateRange {
 }
 
 const hourMs = 3_600_000
-const dayMs = 24 * hourMs
 const jumpMsMin = 30_000
 /** Time services make smaller steps after a boot or the migration of a virtual machine. */
 const largeMsMin = 600_000

@@ -8,6 +8,7 @@ import { createSingleFlight } from '../base/concurrency/single-flight.ts'
 import { within } from '../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../base/fault.ts'
 import { TokenBucket } from '../base/limits/token-bucket.ts'
+import { dayMs } from '../base/time-units.ts'
 import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
 import { followedSource } from '../content/ipfs/content-path.ts'
 import { childNode, isLabel } from '../registry-contract/names/label.ts'
@@ -46,7 +47,6 @@ const freshMs = 5_000
 /** An earlier proof is better than no answer when no endpoint can be reached. */
 const keptMs = 7 * 86_400_000
 const patienceMs = 3000
-const dayMs = 86_400_000
 /**
  * Proofs a second. Each costs some milliseconds of CPU time and a request to an endpoint with a limit of its own,
  * so a program that asks for random names must not get one for each.

@@ -7,6 +7,7 @@ import { existsSync, linkSync, renameSync, rmSync } from 'node:fs'
 import { relative, resolve, sep } from 'node:path'
 import { boundedCache } from '../cache-bound.ts'
 import { Fault, withoutFault } from '../fault.ts'
+import { dayMs } from '../time-units.ts'
 import { realClock } from './clock.ts'
 import { type Damage, markNameOf, marksIn, readMarks, removeMark, writeMark } from './damage-marks.ts'
 import { isSystemError, statIfPossible, syncFolder, unwritten } from './file.ts'
@@ -30,7 +31,6 @@ export const repairHint =
 
 export const deletedText = 'it was deleted'
 
-const dayMs = 86_400_000
 /** A file that keeps changing is verified at this average rate: 500 MB about every three hours. */
 const verifiedBytesPerMs = 50
 const repairedMax = 50

@@ -4,6 +4,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { neverExpires, renewalMs } from '../../registry-contract/names/name-expiry.ts'
@@ -34,7 +35,6 @@ import { checkFunctionRuntime } from './function-runtime.ts'
 import { findUnnamed } from './named-edges.ts'
 import { affecting, leavingUnknown, summarise } from './verdict.ts'
 
-const dayMs = 86_400_000
 const refusalHint = "The site is on the operator's deny list there. Only the operator can change that."
 
 export async function checkSite(options: NetworkCheckOptions, site: string): Promise<CheckResult[]> {

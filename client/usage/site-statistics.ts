@@ -4,6 +4,7 @@ import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { counted } from '../../base/text/counted.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { optionsFile, placementSchema } from '../../edge/sites/function-routes.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
@@ -129,7 +130,6 @@ type Usage = UsageResponse['usage']
 
 /** Longer than the expected clock skew. */
 const grantMs = 10 * 60_000
-const dayMs = 86_400_000
 const timeoutMs = 5000
 const concurrentMax = 8
 const listedMax = 100

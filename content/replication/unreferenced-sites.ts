@@ -5,6 +5,7 @@
 // jump of the clock, so sites that lose their name then stay for a week, unless their space is needed.
 
 import type { ClockHistory } from '../../base/clock-history.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { PinnedSites } from './pinned-sites.ts'
@@ -19,7 +20,6 @@ export interface UnreferencedOptions {
   readonly clockHistory?: ClockHistory
 }
 
-const dayMs = 86_400_000
 export const doubtfulTtlMs = 7 * dayMs
 /** named-roots.ts notices within a minute that a name has expired. */
 const noticedMs = 120_000

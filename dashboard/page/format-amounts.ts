@@ -1,6 +1,7 @@
 // Amounts of INXT as people read them, and sums of a day.
 
 import { amountText } from '../../base/text/token-amount.ts'
+import { dayMs } from '../../base/time-units.ts'
 import type { UseOfDay } from '../overviews/payment-sums.ts'
 
 /** Rounds to six decimals, but never shows a positive amount as zero. */
@@ -17,8 +18,6 @@ export interface Bar {
   readonly day: string
   readonly wei: string
 }
-
-const dayMs = 86_400_000
 
 /** The last `count` days up to `today`, oldest first, also those without an amount. */
 export function barsOf(rows: readonly UseOfDay[], today: number, count: number): Bar[] {

@@ -9,6 +9,7 @@
 
 import { isFault } from '../../base/fault.ts'
 import type { Random } from '../../base/random.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { retryAfterMs, type Session } from './acme-session.ts'
 
 export interface RenewalWindow {
@@ -70,7 +71,6 @@ export async function requestProposal(
 }
 
 const minuteMs = 60_000
-const dayMs = 24 * 60 * minuteMs
 const defaultCheckMs = 6 * 3_600_000
 
 /**

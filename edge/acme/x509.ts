@@ -3,6 +3,7 @@
 // It uses @peculiar/x509 (node-forge does not support elliptic curves). That library is large and needed every few
 // weeks, so this file is imported only on demand.
 
+import { dayMs } from '../../base/time-units.ts'
 import 'reflect-metadata'
 import { createHash, createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
 import * as x509 from '@peculiar/x509'
@@ -13,7 +14,6 @@ import type { Challenge } from './order-certificate.ts'
 export const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 /** id-pe-acmeIdentifier, RFC 8737 §3. */
 const acmeIdentifier = '1.3.6.1.5.5.7.1.31'
-const dayMs = 24 * 3600 * 1000
 
 export interface CertificateRequest {
   /** PKCS #10, DER. */

@@ -1,6 +1,7 @@
 // When weekly schedules run. They follow the wall clock of a time zone, also across daylight saving time.
 
 import { Fault } from '../../base/fault.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { type Schedule, weekdays } from '../api/settings.ts'
 
 type Times = Pick<Schedule, 'days' | 'from' | 'to'>
@@ -21,7 +22,6 @@ export interface LocalTime {
 }
 
 const minuteMs = 60_000
-const dayMs = 86_400_000
 const weekMs = 7 * dayMs
 /** Two weeks, because the hour that daylight saving time skips may contain a whole run. */
 const daysAhead = 15

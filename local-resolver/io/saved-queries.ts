@@ -10,6 +10,7 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isDamage, isEnvironmental, isFull, openDatabase } from '../../base/io/database.ts'
 import type { Log } from '../../base/io/log.ts'
 import { runInSlices } from '../../base/io/yield.ts'
+import { dayMs } from '../../base/time-units.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { dayOf } from '../recursive/counts-over-time.ts'
 import { type LogEntry, loggedQueryOf, nameTextOf } from '../recursive/query-outcome.ts'
@@ -33,7 +34,6 @@ const batchRows = 2000
 const waitingMax = 20_000
 const countsEveryMs = 3_600_000
 const pageRows = 100
-const dayMs = 86_400_000
 
 export interface SavedQueriesOptions {
   readonly file: string

@@ -9,6 +9,7 @@
 // publisher only.
 
 import { Fault } from '../../base/fault.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { decodeMeasurement, measurementPrefix } from '../offers/measurement.ts'
 import {
   decodeEarlierOffer,
@@ -57,7 +58,6 @@ export type Space = {
   readonly violation?: (rest: string, record: SignedRecord) => RuleViolation | undefined
 }
 
-const dayMs = 24 * 60 * 60 * 1000
 const peerPattern = /^[1-9A-HJ-NP-Za-km-z]{52}$/
 
 export const spaces: { readonly [Name in SpaceName]: Space } = {

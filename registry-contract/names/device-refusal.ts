@@ -1,5 +1,6 @@
 // Says who may create a link for a device, use one, and revoke a device (devices.ts).
 
+import { dayMs } from '../../base/time-units.ts'
 import { signerOfText } from '../signed/signed-text.ts'
 import { type DeviceChange, deviceLinkMs, deviceText, endedLinkText } from './devices.ts'
 import { nameOf, type Rights, refusalOf } from './rights.ts'
@@ -8,7 +9,6 @@ import type { Roster } from './roster.ts'
 /** For each member. Every edge keeps all devices and links in memory. */
 const devicesMax = 20
 const linksPerDayMax = 50
-const dayMs = 24 * 3_600_000
 
 /** Returns the cause in words, or undefined if `by` may. */
 export function deviceRefusal(

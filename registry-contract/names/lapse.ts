@@ -3,10 +3,10 @@
 // Every change of an entry renews it, except a slash. All times are those of blocks.
 
 import { Fault } from '../../base/fault.ts'
+import { dayMs } from '../../base/time-units.ts'
 import type { Chain } from '../sync/endpoint-quorum.ts'
 import type { EdgeEntry } from './registry-state.ts'
 
-const dayMs = 86_400_000
 export const renewalMs = 7 * dayMs
 export const lapseMs = 28 * dayMs
 /** Gas of `setEndpoint` with an unchanged endpoint, rounded up. */

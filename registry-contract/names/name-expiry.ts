@@ -1,6 +1,6 @@
 // The warning before and after the term of a name ends.
 
-const dayMs = 86_400_000
+import { dayMs } from '../../base/time-units.ts'
 
 /** Time that an owner has to notice the warning and renew. */
 export const renewalMs = 30 * dayMs

@@ -2,12 +2,12 @@
 // an edge knows only those that clients show it.
 
 import { LRUCache } from 'lru-cache'
+import { dayMs } from '../../base/time-units.ts'
 import { expiryText, keyExpiry, noticeMs } from '../../registry-contract/names/key-expiry.ts'
 import type { TeamKey } from '../../registry-contract/names/roster.ts'
 import type { Finding } from '../health/warnings.ts'
 import type { ShownCredential } from '../host.ts'
 
-const dayMs = 86_400_000
 /** A key with a shorter lifetime was made for one job. */
 const lifetimeMsMin = 3 * dayMs
 /** `inxt purge` signs a key for ten minutes, by a clock that may be ahead. */

@@ -4,6 +4,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { dayMs } from '../../base/time-units.ts'
 import type { Provider, Providers } from '../../content/fetch/provider-lookup.ts'
 import {
   type Coordinate,
@@ -27,7 +28,6 @@ const settleMs = 500
 /** Records of further roots live longer, because their renewals would be most of an idle edge's traffic. */
 const shortLivedMax = 20
 const longLifeFactor = 12
-const dayMs = 86_400_000
 
 /** Implements the interface of `content/` with records and gossip. */
 export function createProviders(

@@ -5,6 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { isFault } from '../../base/fault.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { warmupBytes, warmupCid } from '../../content/fetch/connection-warmup.ts'
 import type { Draw } from '../../overlay/daily-draw.ts'
@@ -30,7 +31,6 @@ const retryMs = 60_000
 const lifeMs = 12 * 3_600_000
 const requestMs = 30_000
 const blocks = 3
-const dayMs = 24 * 3_600_000
 /** The order of 10,000 edges takes some 20 ms. */
 const orderMs = 60_000
 const readMs = 30_000

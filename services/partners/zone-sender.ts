@@ -4,6 +4,7 @@ import { hash } from 'node:crypto'
 import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { copyZone, createCopySigner } from '../../resolver/changes/copy-zone.ts'
 import type { OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
 import type { BaseHost } from '../host.ts'
@@ -23,7 +24,6 @@ interface ZoneSenderOptions {
   readonly onAnswer: (link: Link, holdings: Holdings) => Promise<void>
 }
 
-const dayMs = 86_400_000
 const sendMs = 120_000
 const retryMs = { unreachable: 5000, other: 30_000 }
 

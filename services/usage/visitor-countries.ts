@@ -7,6 +7,7 @@
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type { Random } from '../../base/random.ts'
+import { dayMs } from '../../base/time-units.ts'
 import type { UsageLog } from './api/usage.ts'
 
 /** Visitors from a country on one day, before it is named. */
@@ -14,7 +15,6 @@ const visitorsMin = 5
 /** Sites and countries that are counted at a time. Further ones wait for the next day. */
 const entriesMax = 100_000
 const clientsMax = 10_000
-const dayMs = 86_400_000
 
 interface Client {
   readonly country: string

@@ -3,6 +3,7 @@
 import type { GrantAction } from '../../base/api/route.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
+import { dayMs } from '../../base/time-units.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
 import { guardedPages, type IsGuarded } from '../../edge/rules/guarded-pages.ts'
 import { collect } from '../../edge/semantics/body.ts'
@@ -37,7 +38,6 @@ export interface VisitsOptions extends UsageRouteOptions {
   readonly now: () => number
 }
 
-const dayMs = 86_400_000
 const readMs = 2000
 const fileBytesMax = 1024 * 1024
 

@@ -2,6 +2,7 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import {
   type CheckResult,
   type Checks,
@@ -23,7 +24,6 @@ import { savedPartners } from './saved-partners.ts'
 export const containerBackupHint =
   'Let cron on the host run the line of "Back up and restore" in docs/operating/containers.md.'
 
-const dayMs = 86_400_000
 /** A weekly backup is never this old. */
 const oldDays = 8
 

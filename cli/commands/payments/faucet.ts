@@ -13,6 +13,7 @@ import { openLog } from '../../../base/io/log.ts'
 import { shutdownSignal } from '../../../base/io/shutdown-signal.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { amountText, parseAmount } from '../../../base/text/token-amount.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
@@ -27,7 +28,6 @@ import { createTerminal } from '../../terminal.ts'
 const calls = new Interface(tokenCalls)
 const requestsPerDay = 3
 const clientsMax = 100_000
-const dayMs = 86_400_000
 
 interface FaucetOptions extends AccountOptions {
   listen: string

@@ -1,11 +1,10 @@
 // The end of a rule or a ban.
 
 import { useEffect } from 'preact/hooks'
+import { dayMs } from '../../../base/time-units.ts'
 import { Badge } from '../controls/states.tsx'
 import { timeText } from '../format-text.ts'
 import { useRound } from '../use-polling.tsx'
-
-const dayMs = 86_400_000
 
 /** Re-renders on expiry, so that an open page never shows expired protection. */
 export function Expiry({ at }: { readonly at: number }) {

@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { dayMs } from '../../../base/time-units.ts'
 import { createDeployKey, listDeployKeys, revokeDeployKey } from '../../../client/keys/deploy-keys.ts'
 import { createKey, listKeys, revokeKey } from '../../../client/keys/key-requests.ts'
 import { createRedisAccess, revokeRedisAccess } from '../../../client/keys/redis-passwords.ts'
@@ -16,7 +17,6 @@ const deployScopes = v.pipe(
   scopes,
   v.transform(list => (list.length === 0 ? undefined : list)),
 )
-const dayMs = 86_400_000
 
 export const keyOperations = {
   'key.list': operation({

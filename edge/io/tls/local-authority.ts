@@ -7,6 +7,7 @@
 import { ClockHistory } from '../../../base/clock-history.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { isWithinDomain } from '../../../base/text/within-domain.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -43,7 +44,6 @@ export interface LocalAuthority extends Certificates {
   permits(suffix: string): boolean
 }
 
-const dayMs = 24 * 60 * 60 * 1000
 const rootDays = 3650
 /** Running time for which a jump of the clock cannot replace the root, which browsers trust. */
 const rootWaitMs = 30 * dayMs

@@ -10,6 +10,7 @@ import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import type { CertificateManager, StoredCertificate } from '../../../edge/acme/certificate-manager.ts'
 import type { Challenge } from '../../../edge/acme/order-certificate.ts'
 import { challengeCertificate } from '../../../edge/acme/x509.ts'
@@ -30,7 +31,6 @@ const orderersMax = 3
 const challengeTtlMs = 2 * orderMs
 /** The record contains this instead of a challenge once its publisher has the certificate. */
 const issuedMark = ''
-const dayMs = 24 * 3_600_000
 
 export interface IssuerOptions {
   readonly context: EdgeContext

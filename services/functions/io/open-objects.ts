@@ -5,6 +5,7 @@ import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { inSlice } from '../../../base/io/yield.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import { blockBytesMax } from '../../../content/dag/block.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
@@ -22,7 +23,6 @@ const endedFile = v.object({ version: v.literal(1), since: v.array(v.tuple([v.st
 export const tickMs = 3000
 /** After a change of the admitted edges, the objects are at others. A small network is searched completely. */
 const sourcesMax = 32
-const dayMs = 86_400_000
 /** Retention of objects: 30 days as for a former owner's store, plus the 90 days to renew an expired name. */
 const keptMs = { sold: 30 * dayMs, expired: 120 * dayMs }
 

@@ -1,10 +1,10 @@
 // The heads and restore points in the log of a store. Nothing else of its databases stays in memory.
 
+import { dayMs } from '../../../base/time-units.ts'
 import { pageBytes } from '../api/database-limits.ts'
 import { contentOf, type StoreLog } from '../leader/store-log.ts'
 import { decodeRecords, type Head, type PageRecord, type Point } from './page-records.ts'
 
-export const dayMs = 86_400_000
 export const pointTtlMs = 7 * dayMs
 const pointsMax = 5000
 

@@ -1,9 +1,9 @@
 // Decides when a database gets a restore point, and presents points to their owner.
 
 import { Fault } from '../../../base/fault.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import { pageBytes } from '../api/database-limits.ts'
 import type { Operations, RestorePoint } from '../api/database-operations.ts'
-import { dayMs } from './catalog.ts'
 import type { Head, Point } from './page-records.ts'
 import type { History } from './page-store.ts'
 

@@ -7,6 +7,7 @@
 //
 // To read: `context.usage.read('2026-12-23')` returns all sums of that day (UTC), `context.usage.days()` the days.
 
+import { dayMs } from '../../../base/time-units.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
 
 /** Each service with its units. A new unit needs a line here, and nothing else. */
@@ -54,8 +55,6 @@ export const usageUnits = {
  * of any other file or start page.
  */
 export const detailDaysMax = 31
-
-const dayMs = 86_400_000
 
 /** Returns the day in UTC, as in `2026-12-23`. */
 export function dayOf(at: number): string {

@@ -11,6 +11,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import { type Link, topic } from '../../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { isPrivateAddress } from '../../../base/ip-address.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import { memoized } from '../../../edge/semantics/memoized.ts'
 import {
   builtAtOf,
@@ -25,7 +26,6 @@ import { type CountryContext, followCountryFile } from './follow-country-file.ts
 const dbIp = 'DB-IP'
 /** The date is stated here, so that a status need not load the file. A test compares the two. */
 const installed = { name: dbIp, builtAt: Date.parse('2026-06-01T20:32:58Z') }
-const dayMs = 86_400_000
 /** Networks often change their owner, but rarely their country. */
 const oldMs = 183 * dayMs
 /** How long the database counts as used after a rule has asked it. */

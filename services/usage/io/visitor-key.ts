@@ -7,6 +7,7 @@ import { hash, randomBytes } from 'node:crypto'
 import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'
 import { type Infer, wholeNumber } from '../../../base/schema.ts'
+import { dayMs } from '../../../base/time-units.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { BaseHost } from '../../host.ts'
 
@@ -22,7 +23,6 @@ type VisitorKey = Infer<typeof keySchema>
 /** Returns a 32-bit number that is the same at all edges for one day. */
 export type HashVisitor = (visitor: string) => number
 
-const dayMs = 86_400_000
 const tickMs = 2000
 const retryMs = 60_000
 const repeatMs = 3_600_000

@@ -1,0 +1,3 @@
+// Units of time.
+
+export const dayMs = 86_400_000
