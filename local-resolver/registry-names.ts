@@ -4,6 +4,7 @@
 // The endpoint makes a proof only if the edges have none of the version that they serve.
 
 import { fromHex } from '../base/bytes.ts'
+import { boundedCache } from '../base/cache-bound.ts'
 import { createSingleFlight } from '../base/concurrency/single-flight.ts'
 import { within } from '../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../base/fault.ts'
@@ -65,8 +66,10 @@ export class RegistryNames {
   height = 0
   readonly #options: RegistryNamesOptions
   readonly #edges: EdgeProofs
-  readonly #names = new Map<string, ProvenSite>()
-  readonly #missing = new Set<string>()
+  readonly #names = boundedCache<string, ProvenSite>(namesMax)
+  readonly #missing = boundedCache<string, true>(missingMax, {
+    dispose: (_, label, reason) => void (reason === 'evict' && this.#names.delete(label)),
+  })
   readonly #proofs = createSingleFlight<ProvenSite>()
   readonly #buckets: Record<keyof typeof limits, TokenBucket>
   #newest: { readonly header: Promise<TrustedHeader>; readonly at: number } | undefined
@@ -85,18 +88,18 @@ export class RegistryNames {
 
   /** Returns the last proof, whatever its age. */
   latest(label: string): ProvenSite | undefined {
-    return this.#names.get(label)
+    return this.#names.peek(label)
   }
 
   /** Returns the names that were proven last, the newest first. */
   recent(countMax: number): (readonly [label: string, proven: ProvenSite])[] {
-    return [...this.#names].slice(-countMax).reverse()
+    return [...this.#names].slice(0, countMax)
   }
 
   /** Returns a fresh proof, or an earlier one if nobody can make one now. Faults: name/invalid, chain/unreachable. */
   async find(label: string): Promise<ProvenSite> {
     const { clock } = this.#options
-    const earlier = this.#names.get(label)
+    const earlier = this.#names.peek(label)
     const ageMs = clock.now() - (earlier?.provedAt ?? Number.NEGATIVE_INFINITY)
     if (earlier !== undefined && ageMs < freshMs) return earlier
     if (!isLabel(label)) throw new Fault('name/invalid', `${JSON.stringify(label)} is not a label.`)
@@ -135,18 +138,10 @@ export class RegistryNames {
   }
 
   #keep(label: string, proven: ProvenSite): void {
-    const names = this.#names
-    const missing = this.#missing
     this.height = Math.max(this.height, proven.record.block.number)
-    names.delete(label)
-    missing.delete(label)
-    names.set(label, proven)
-    if (proven.site === undefined) missing.add(label)
-    const full = missing.size > missingMax ? missing : names.size > namesMax ? names : undefined
-    const oldest: string | undefined = full?.keys().next().value
-    if (oldest === undefined) return
-    names.delete(oldest)
-    missing.delete(oldest)
+    if (proven.site === undefined) this.#missing.set(label, true)
+    else this.#missing.delete(label)
+    this.#names.set(label, proven)
   }
 
   async #newestProof(label: string, target: ProofTarget): Promise<Proven & { now?: number }> {
