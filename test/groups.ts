@@ -42,6 +42,7 @@ const longest = [
   'keys',
   'zones',
   'move-domain',
+  'doctor',
   'package',
   'container',
   'neighbours',

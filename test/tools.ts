@@ -27,6 +27,7 @@ const packages = {
   'g++': 'g++',
   hexdump: 'bsdmainutils',
   ip: 'iproute2',
+  iptables: 'iptables',
   jq: 'jq',
   kdig: 'knot-dnsutils',
   knotd: 'knot',

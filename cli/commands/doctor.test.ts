@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
+import { createServer as createPlainServer } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { useOwnEdge } from '../../base/io/own-edge.ts'
-import { checkCertificate, checkPages, visitHost } from '../../client/checks/visit-host.ts'
+import { checkCertificate, checkPages, visitAtAllPorts, visitHost } from '../../client/checks/visit-host.ts'
 import { challengeCertificate } from '../../edge/acme/x509.ts'
 
 test('a visit judges the certificate and the page that the server sends', async t => {
@@ -62,4 +63,27 @@ test('a visit judges the certificate and the page that the server sends', async 
     checkPages([await visit()], () => false)[0]!.what,
     /DNS lists 192.0.2.1, which does not answer/,
   )
+})
+
+test('plain HTTP may redirect or ask for a password, but must answer', async t => {
+  let status = 308
+  const plain = createPlainServer((_, response) =>
+    response.writeHead(status, { location: 'https://a.example/' }).end(),
+  )
+  t.after(() => plain.close())
+  await once(plain.listen(0, '127.0.0.1'), 'listening')
+  const httpPort = (plain.address() as AddressInfo).port
+  const { chain, key } = await challengeCertificate({ host: 'a.example', keyAuthorization: 'x' }, Date.now())
+  await using secure = createServer({ cert: chain, key }, (_, response) => response.end())
+  await once(secure.listen(0, '127.0.0.1'), 'listening')
+  const httpsPort = (secure.address() as AddressInfo).port
+  const edge = { number: 1, address: '127.0.0.1', dnsPort: 53, httpPort, httpsPort, overlayPort: 0, pid: 0 }
+  const fault = async () => (await visitAtAllPorts('a.example', edge)).httpFault?.what
+  assert.equal(await fault(), undefined)
+  status = 401
+  assert.equal(await fault(), undefined)
+  status = 502
+  assert.equal(await fault(), 'http://a.example/ answers 502 at 127.0.0.1')
+  await once(plain.close(), 'close')
+  assert.equal(await fault(), 'http://a.example/ does not answer at 127.0.0.1')
 })

@@ -138,7 +138,10 @@ export function addServe(program: Command): void {
 export function addDoctor(program: Command): void {
   example(withJson(onEdge(program.command('doctor'))), 'inxt doctor --data /var/lib/inxt')
     .description('check whether visitors are served and changes can be made, and on a server also its edge')
-    .argument('[site]', 'a site or a domain (default: a sample of the sites, and the edge of this machine)')
+    .argument(
+      '[site]',
+      'a site, a domain or a host (default: a sample of the sites, and the edge of this machine)',
+    )
     .option('--network <name>', 'network to check')
     .option('--roots <addresses>', 'root servers for the check of the delegation (default: the public ones)')
     .option(

@@ -14,9 +14,9 @@ import {
   hostsOfDomain,
   hostsOfSite,
   noHosts,
-  onlySiteOf,
   sampleHosts,
   suspectsIn,
+  targetsOf,
 } from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges, forPublisher, withoutRepairs } from './edges.ts'
@@ -36,6 +36,8 @@ export interface NetworkCheckOptions {
   readonly site?: string | undefined
   /** Checks this domain instead of sites. */
   readonly domain?: string | undefined
+  /** Visits only this host of `domain`. */
+  readonly host?: string | undefined
   /** Set by a caller that shows the health of origins, records and services itself. */
   readonly skipsTargets?: boolean
 }
@@ -96,6 +98,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     path,
     needsPage,
     namedDomain: domain,
+    namedHost: options.host,
   })
   const chosen = isFault(hosts) ? withOnly(site) : hosts
   const domains = chosen.domains.map(one => one.domain)
@@ -105,6 +108,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
       ? notApplicable
       : withChain(chain, 'health checks', chain => checkTargets({ ...options, chain, reports, domains })),
   ])
+  const shown = chosen.domains.flatMap(one => targetsOf(one, options.host).flatMap(({ site }) => site ?? []))
   const isWhole = site === undefined && domain === undefined
   // Every edge sums up the failing targets of all sites.
   const covered = ['origin', 'record', 'service'].filter(
@@ -140,7 +144,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
         : notApplicable),
     ],
     reports,
-    sites: [...new Set([...chosen.sites, ...chosen.domains.flatMap(one => onlySiteOf(one) ?? [])])],
+    sites: [...new Set([...chosen.sites, ...shown])],
     delegation,
   }
 }

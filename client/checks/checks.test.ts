@@ -238,7 +238,7 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
         const result = isServed
           ? ok('name servers', zone)
           : visitorsFail('name servers', `${zone} is silent`, '')
-        return { isServed, servers: [result], dnssec: [], hosts: new Map(), caa: [] }
+        return { isServed, servers: [result], withoutTcp: [], dnssec: [], hosts: new Map(), caa: [] }
       },
     } as unknown as ZonePath
     const options = { suffix: 'inxt', edges: [edge], serving: [edge.address], helper: edge, needsPage: false }
@@ -268,7 +268,14 @@ async function checkAdded(hosts: readonly string[], namedDomain?: string) {
     async ask(zone: string, names: readonly string[], servers: readonly unknown[]) {
       const isServed = servers.length > 0
       const answers = new Map(names.map(name => [name, []]))
-      return { isServed, servers: [ok('name servers', zone)], dnssec: [], hosts: answers, caa: [] }
+      return {
+        isServed,
+        servers: [ok('name servers', zone)],
+        withoutTcp: [],
+        dnssec: [],
+        hosts: answers,
+        caa: [],
+      }
     },
   } as unknown as ZonePath
   const network = { suffix: 'inxt', edges: [edge], serving: [], delegable: [], helper: undefined }

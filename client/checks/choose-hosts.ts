@@ -4,16 +4,31 @@ import { withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import type { RecordSet } from '../../resolver/changes/record-sets.ts'
+import { sitesByName } from '../domains/early-certificates.ts'
+import { hostOf } from '../domains/guard-domain.ts'
+import { openZone } from '../domains/open-zone.ts'
+import { fileOnChain, servedRecords } from '../domains/served-records.ts'
 import { domainsClaimedBy } from '../edges/account-lists.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { inBatches } from '../payments/paid-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
+/** A host, and the name of the site that it shows. */
+export interface Target {
+  readonly host: string
+  readonly site?: string | undefined
+  /** The host is visited only if DNS leads to an edge. */
+  readonly isGuess?: boolean
+}
+
 export interface ChosenDomain {
   readonly domain: string
   readonly claims: readonly (Pick<ClaimEntry, 'token' | 'owner' | 'isAdded'> & {
     readonly site: string | undefined
+    /** The hosts that show a site, if the records were read. */
+    readonly hosts?: readonly Target[] | undefined
   })[]
 }
 
@@ -27,12 +42,28 @@ export interface ChosenHosts {
   readonly areDomainsUnknown?: boolean
 }
 
+type Claimed = { readonly claim: ClaimEntry; readonly label: string | undefined }
+
 export const noHosts: ChosenHosts = { sites: [], domains: [], domainCount: 0 }
 
 /** Anybody can add a claim, so a domain that is claimed for several sites says nothing about any of them. */
-export function onlySiteOf({ claims }: ChosenDomain): string | undefined {
+function onlySiteOf({ claims }: ChosenDomain): string | undefined {
   const [site, ...rivals] = new Set(claims.flatMap(({ site }) => site ?? []))
   return rivals.length === 0 ? site : undefined
+}
+
+/** Returns the named host, or else a few with different sites. The domain and its `www` are always among them. */
+export function targetsOf(chosen: ChosenDomain, namedHost?: string): Target[] {
+  const { domain, claims } = chosen
+  const site = onlySiteOf(chosen)
+  const known =
+    (claims.length === 1 ? claims[0]!.hosts : undefined) ??
+    (site === undefined ? [] : [{ host: domain, site }])
+  const find = (host: string) => known.find(one => one.host === host)
+  if (namedHost !== undefined) return [find(namedHost) ?? { host: namedHost }]
+  const usual = [domain, `www.${domain}`].map(host => find(host) ?? { host, isGuess: true })
+  const ofEachSite = [...Map.groupBy(known, one => one.site).values()].map(([first]) => first!)
+  return [...new Set([...usual, ...ofEachSite, ...known])].slice(0, sitesMax)
 }
 
 const sitesMax = 8
@@ -94,18 +125,34 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
 
 /** Faults of the chain. */
 export async function hostsOfDomain(chain: OpenChain, domain: string): Promise<ChosenHosts> {
-  const found = await listClaims(chain, domain)
-  const published = await publishedAmong(
-    chain,
-    found.flatMap(({ label }) => label ?? []),
+  const claims = await inBatches(await listClaims(chain, domain), async claimed =>
+    claimWithHosts(chain, claimed, await readSets(chain, claimed).catch(withoutFault)),
   )
-  const claims = found.map(({ claim, label }) => ({
-    token: claim.token,
-    owner: claim.owner,
-    isAdded: claim.isAdded,
-    site: published.find(one => one === label),
-  }))
   return { sites: [], domains: [{ domain, claims }], domainCount: 1 }
+}
+
+/** `sets` is undefined for a caller who may not read the records. Faults of the chain. */
+export async function claimWithHosts(
+  chain: OpenChain,
+  { claim, label }: Claimed,
+  sets: readonly RecordSet[] | undefined,
+): Promise<ChosenDomain['claims'][number]> {
+  const [site] = await publishedAmong(chain, label === undefined ? [] : [label])
+  const hosts = [...sitesByName(claim.name, sets ?? [])]
+    // The owner may have removed the `www` that the claim implies.
+    .map(([name, shown]) => ({
+      host: hostOf(name, claim.name),
+      site: shown ?? site,
+      isGuess: !shown && name !== '@',
+    }))
+    .filter(target => target.site !== undefined && !target.host.startsWith('*'))
+  return { ...claim, site, hosts: sets && hosts }
+}
+
+async function readSets(chain: OpenChain, { claim, label }: Claimed): Promise<readonly RecordSet[]> {
+  const { log } = await openZone(chain, claim, chain.edges)
+  const file = () => fileOnChain(chain, chain.edges, label)
+  return (await servedRecords(claim.name, log, chain.edges, file)).sets
 }
 
 async function publishedAmong(

@@ -37,7 +37,7 @@ export async function diagnose(request: DiagnosisRequest): Promise<Diagnosis> {
   return await diagnoseFrom({ network, chain, viewpoint: { roots } }, site)
 }
 
-/** `name` is the label of a site, its host, or a domain. */
+/** `name` is the label of a site, its host, a domain, or a host of a domain. */
 export async function diagnoseFrom(
   options: NetworkCheckOptions,
   name: string | undefined,
@@ -56,20 +56,28 @@ async function checksFor(
     return name === undefined ? checks : withAdmittedEdges(options, name, await checks)
   }
   const { chain, network } = options
-  const domain = requireDomain(name)
-  if (domain.endsWith(`.${network.suffix}`))
-    return checksFor(options, await labelOf(domain.slice(0, -network.suffix.length - 1)))
+  const host = requireDomain(name)
+  if (host.endsWith(`.${network.suffix}`))
+    return checksFor(options, await labelOf(host.slice(0, -network.suffix.length - 1)))
   if (isFault(chain)) throw chain
-  const claims = await listClaims(chain, domain)
-  if (claims.length === 0)
-    throw new Fault('input/invalid', `nobody has claimed the domain ${domain}`, {
+  const claims = await closestClaims(chain, host)
+  const domain = claims[0]?.claim.name
+  if (domain === undefined)
+    throw new Fault('input/invalid', `nobody has claimed the domain ${host}`, {
       hint: 'Specify a site, or a domain that `inxt sites` shows.',
     })
   // Anybody can add a claim, and a stranger's empty account must raise no alarm.
   const [site, ...rivals] = new Set(claims.map(({ label }) => label))
   const payments = site && rivals.length === 0 ? await paymentChecks(options, site) : notApplicable
-  const checks = await checkWithSites({ ...options, domain })
+  const checks = await checkWithSites({ ...options, domain, host: host === domain ? undefined : host })
   return withAdmittedEdges(options, domain, [...payments, ...checks])
+}
+
+/** Returns the claims of `host`, or of the closest domain above it that has any. */
+async function closestClaims(chain: OpenChain, host: string): ReturnType<typeof listClaims> {
+  const claims = await listClaims(chain, host)
+  const above = host.slice(host.indexOf('.') + 1)
+  return claims.length > 0 || !above.includes('.') ? claims : closestClaims(chain, above)
 }
 
 async function paymentChecks(

@@ -64,7 +64,13 @@ test('a domain is asked at the ports that the edges have, and fails if they refu
   const readersIf = async (isServed: boolean, namedDomain?: string) => {
     const ask = async (zone: string, _: unknown, servers: unknown) => {
       assert.deepEqual(servers, [{ address: '192.0.2.1', port: 5353 }])
-      const answers = { servers: [ok('name servers', zone)], dnssec: [], hosts: new Map(), caa: [] }
+      const answers = {
+        servers: [ok('name servers', zone)],
+        withoutTcp: [],
+        dnssec: [],
+        hosts: new Map(),
+        caa: [],
+      }
       return { ...answers, isServed: isServed || zone === 'inxt' }
     }
     const network = { suffix: 'inxt', edges, serving: [], delegable: [], helper: undefined, needsPage: false }
@@ -99,7 +105,15 @@ test('a late backup or a full limit does not wake the stores of a network', () =
 
 test('a network that blocks or intercepts port 53 is not taken for edges that refuse a domain', async () => {
   for (const isSilent of [true, false]) {
-    const answers = { isServed: false, isSilent, servers: [], dnssec: [], hosts: new Map(), caa: [] }
+    const answers = {
+      isServed: false,
+      isSilent,
+      servers: [],
+      withoutTcp: [],
+      dnssec: [],
+      hosts: new Map(),
+      caa: [],
+    }
     const path = {
       reachesRoots: false,
       parentOf: async () => ({ kind: 'missing' }),

@@ -95,3 +95,8 @@ export function visitorsFail(name: string, what: string, hint: string): CheckRes
 export function changesFail(name: string, what: string, hint: string): CheckResult {
   return { name, state: 'failed', what, hint, affects: 'changes' }
 }
+
+export function listed(texts: readonly string[]): string {
+  const all = [...new Set(texts)].sort()
+  return all.length <= 2 ? all.join(' and ') : `${all[0]} and ${all.length - 1} more`
+}

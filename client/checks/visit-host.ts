@@ -21,6 +21,8 @@ export interface Visit {
   readonly issuer?: string
   /** Absent if the handshake failed. */
   readonly page?: PageAnswer
+  /** Set if plain HTTP fails, unless the page fails over HTTPS too. */
+  readonly httpFault?: CheckResult
   /** Whether a cache in front of the edge keeps an earlier version. */
   readonly isStale?: boolean
 }
@@ -63,6 +65,21 @@ export async function visitHost(host: string, edge: NetworkEdge, totalMs = pageM
   } finally {
     opened.destroy()
   }
+}
+
+/** Like `visitHost`, but also over plain HTTP. */
+export async function visitAtAllPorts(host: string, edge: NetworkEdge): Promise<Visit> {
+  const { address, httpPort, httpsPort } = edge
+  // No browser looks for HTTP at another port beside the standard one of HTTPS, so that port may be closed.
+  if (httpsPort === 0 || (httpsPort === 443 && httpPort !== 80)) return visitHost(host, edge)
+  const [visit, { page }] = await Promise.all([
+    visitHost(host, edge),
+    visitHost(host, { ...edge, httpsPort: 0 }),
+  ])
+  if (works(page!) || (visit.page !== undefined && !works(visit.page))) return visit
+  const hint = `Open TCP port ${httpPort} in all firewalls of ${address}. A web server there must forward it to the edge.`
+  const what = `http://${host}/ ${outcomeText(page!)} at ${address}`
+  return { ...visit, httpFault: warning('page', what, page!.status === null ? hint : siteHint) }
 }
 
 /** Whether the edge shows a current certificate for the host, of any authority. */
@@ -153,7 +170,7 @@ export function checkPages(visits: readonly Visit[], needsPage: (host: string) =
   return [...groups.values()].flatMap(alike => {
     const { host } = alike[0]!
     const worksElsewhere = visits.some(one => one.host === host && one.page !== undefined && works(one.page))
-    return checkPage(alike, needsPage(host), worksElsewhere)
+    return checkPage(alike, needsPage(host), worksElsewhere).concat(alike.flatMap(one => one.httpFault ?? []))
   })
 }
 

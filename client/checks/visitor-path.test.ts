@@ -33,7 +33,7 @@ async function failuresWith(lists: readonly object[]): Promise<string[]> {
     parentOf: async () => ({ kind: 'delegated', hosts: [{ name: parseName('abc.ns.inxt'), addresses: [] }] }),
     serversOf: async () => [{ address: addresses[0], port: 53 }],
     caaAbove: async () => undefined,
-    ask: async () => ({ isServed: true, servers: [], dnssec: [], hosts, caa: [] }),
+    ask: async () => ({ isServed: true, servers: [], withoutTcp: [], dnssec: [], hosts, caa: [] }),
   } as unknown as ZonePath
   const network = { suffix: 'inxt', edges, serving: addresses, delegable: [], helper: edges[0] }
   const reader = new VisitorPath({ ...network, needsPage: false, viewpoint: { roots: [] }, path })
@@ -80,7 +80,7 @@ async function lineOf({ name = domain, elsewhere, state, isNamed }: AddedDomain)
     parentOf: async () =>
       elsewhere ? { kind: 'delegated', hosts: [{ name: parseName(elsewhere[0]), addresses: [] }] } : {},
     serversOf: async () => [],
-    ask: async () => ({ isServed: true, servers: [], dnssec: [], hosts, caa: [] }),
+    ask: async () => ({ isServed: true, servers: [], withoutTcp: [], dnssec: [], hosts, caa: [] }),
   } as unknown as ZonePath
   const network = {
     suffix: 'inxt',

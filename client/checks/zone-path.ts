@@ -39,6 +39,8 @@ export interface ZoneAnswers {
   /** Whether some were not asked, because this machine has no IPv6. */
   readonly lacksIpv6: boolean
   readonly servers: readonly CheckResult[]
+  /** A warning for each server that answers only over UDP. */
+  readonly withoutTcp: readonly CheckResult[]
   readonly dnssec: readonly CheckResult[]
   /** What the servers that have the zone answer for the address of each host. */
   readonly hosts: ReadonlyMap<string, readonly HostAnswer[]>
@@ -48,6 +50,8 @@ export interface ZoneAnswers {
 
 export interface HostAnswer {
   readonly server: string
+  /** The SOA record that the server has for the zone. */
+  readonly soa: string
   readonly rcode: number
   readonly addresses: readonly string[]
 }
@@ -58,6 +62,8 @@ export interface NameServerAddress {
 }
 
 interface ServerAnswers {
+  readonly address: string
+  readonly hasTcp: boolean
   readonly messages: readonly Message[]
   readonly cds: Message | undefined
   /** In the same order as the hosts. */
@@ -71,6 +77,9 @@ interface ServerFault {
   readonly why: string
 }
 
+const tcpHint =
+  "Resolvers need TCP for large answers. Open its DNS port for TCP in all firewalls, unless this machine's network blocks it."
+
 const answerMs = 3000
 const lookupMs = 3000
 const serversMax = 16
@@ -81,6 +90,8 @@ export class ZonePath implements Disposable {
   readonly #viewpoint: Viewpoint
   readonly #lookup: DelegationLookup
   #reachesRoots: boolean | undefined
+  /** Servers limit the connections of a client, so each gets one for all zones. */
+  readonly #overTcp = new Map<string, Promise<Message | undefined>>()
 
   /** Fault config/invalid for the address of a root server. */
   constructor(viewpoint: Viewpoint) {
@@ -170,6 +181,11 @@ export class ZonePath implements Disposable {
       isSilent: asked.every(one => one === undefined || ('isSilent' in one && one.isSilent)),
       lacksIpv6: asked.includes(undefined),
       servers: [good.length > 0 ? ok('name servers', zone) : none, ...faults],
+      withoutTcp: good
+        .filter(({ hasTcp }) => !hasTcp)
+        .map(({ address }) =>
+          warning('name servers', `the name server ${address} does not answer over TCP`, tcpHint),
+        ),
       dnssec: hasValid ? [...signed.map(asWarning), ...checkOldDs(zone, ds, keyAnswers)] : signed,
       hosts: new Map(hosts.map((host, i) => [host, good.flatMap(({ answers }) => answers[i] ?? [])])),
       caa: good[0]?.caa ?? [],
@@ -182,7 +198,7 @@ export class ZonePath implements Disposable {
     const owners = labels.slice(1, 9).map((_, i) => labels.slice(i + 1).join('.'))
     const found = owners.map(async owner => ({
       owner,
-      records: caaIn(await this.#find(parseName(owner), types.CAA)),
+      records: textsIn(await this.#find(parseName(owner), types.CAA), types.CAA),
     }))
     return (await Promise.all(found)).find(({ records }) => records.length > 0)
   }
@@ -204,8 +220,10 @@ export class ZonePath implements Disposable {
     isSigned: boolean,
   ): Promise<ServerAnswers | ServerFault | undefined> {
     const { address, port } = at
-    const query = (name: string, type: number): Promise<Message> =>
-      queryDns({ server: address, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned })
+    const query = (name: string, type: number, overTcp = false): Promise<Message> =>
+      queryDns({ server: address, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned, overTcp })
+    if (!this.#overTcp.has(address))
+      this.#overTcp.set(address, query(zone, types.SOA, true).catch(withoutFault))
     try {
       const [soa, keys, cds, caa, ...found] = await Promise.all([
         query(zone, types.SOA),
@@ -216,14 +234,15 @@ export class ZonePath implements Disposable {
       ])
       if (rcodeOf(soa) !== rcodes.NOERROR || (soa.flags & flagBits.AA) === 0)
         return { address, isSilent: false, why: `does not serve ${zone} (${rcodeText(rcodeOf(soa))})` }
-      const answers = found.map(
-        one => one && { server: address, rcode: rcodeOf(one), addresses: addressesIn(one) },
-      )
+      const server = { server: address, soa: `${textsIn(soa, types.SOA)}` }
+      const answers = found.map(one => one && { ...server, rcode: rcodeOf(one), addresses: addressesIn(one) })
       return {
+        address,
+        hasTcp: (await this.#overTcp.get(address)) !== undefined,
         messages: [soa, keys, ...found].filter(one => one !== undefined),
         cds,
         answers,
-        caa: caaIn(caa),
+        caa: textsIn(caa, types.CAA),
       }
     } catch (error) {
       if (!isFault(error, 'net/unreachable')) throw error
@@ -245,9 +264,9 @@ function addressesIn(message: Message | undefined): string[] {
   )
 }
 
-function caaIn(message: Message | undefined): string[] {
-  const records = message?.answers.filter(({ type }) => type === types.CAA) ?? []
-  return records.map(({ data }) => printableText(dataText(data, types.CAA)))
+function textsIn(message: Message | undefined, type: number): string[] {
+  const records = message?.answers.filter(record => record.type === type) ?? []
+  return records.map(({ data }) => printableText(dataText(data, type)))
 }
 
 /** For a failing name server that is no edge. A partner answers SERVFAIL while its copy is outdated or newer. */

@@ -7,6 +7,7 @@ import { confirmationHost, type NameServer } from '../../registry-contract/names
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { admittedList } from '../../resolver/changes/change.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
+import { claimWithHosts, targetsOf } from '../checks/choose-hosts.ts'
 import { checkGlueOf, cutOffSuffix } from '../checks/domain-glue.ts'
 import { leftoverDelegation } from '../checks/leftover-delegation.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
@@ -26,6 +27,7 @@ import { type OwnDomain, ownDomains } from './own-domains.ts'
 import { reviewZone } from './review-zone.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
 import { undelegatedSuffix } from './suffix-delegation.ts'
+import { visitDomain } from './visit-domain.ts'
 
 export interface DomainCheck {
   readonly claim: ClaimEntry
@@ -135,6 +137,9 @@ export async function checkSession(
   )
   const https =
     parent.isServed && !isLeaving ? await reportCertificates(session, hosts, parent.isDelegated) : undefined
+  const claims = [await claimWithHosts(await session.chain(), { claim, label }, sets)]
+  const targets = parent.isDelegated && !isLeaving ? targetsOf({ domain, claims }) : []
+  const visited = await visitDomain(session, targets, newServers)
   const advice = isLeaving ? [] : (parent.partnerAdvice ?? [])
   const partners = partnerFindings(reports, advice, parent.isDelegated)
   return {
@@ -150,6 +155,7 @@ export async function checkSession(
       ...report.problems,
       ...(bound.problems ?? []).map(({ text }) => text),
       ...(https?.problems ?? []),
+      ...visited.problems,
       ...partners.problems,
     ],
     notes: [
@@ -162,6 +168,7 @@ export async function checkSession(
       ...(bound.notes ?? []).map(({ text }) => text),
       ...review.warnings,
       ...(https?.notes ?? []),
+      ...visited.notes,
       ...partners.notes,
     ],
     certificates: https?.certificates ?? [],

@@ -30,6 +30,8 @@ export interface DnsQuery {
   readonly dnssecOk?: boolean
   /** Sets the RD bit. */
   readonly wantsRecursion?: boolean
+  /** Skips UDP. */
+  readonly overTcp?: boolean
 }
 
 const sendsMax = 3
@@ -40,6 +42,7 @@ export async function queryDns(asked: DnsQuery): Promise<Message> {
   const options = { ...asked, server, port }
   const deadline = AbortSignal.timeout(options.timeoutMs)
   const query = queryFor(options)
+  if (options.overTcp) return queryTcp(options, query, deadline)
   const answer = await queryUdp(options, query, deadline)
   return (answer.flags & flagBits.TC) === 0 ? answer : queryTcp(options, query, deadline)
 }

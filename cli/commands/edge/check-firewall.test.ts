@@ -74,3 +74,18 @@ test('services, ports and rich rules of firewalld count', async () => {
   )
   assert.equal(await advice({ ...outputs, '--list-all': 'trusted\n  target: ACCEPT' }), 'ok')
 })
+
+test('plain iptables rules count in their order, also in other chains', async () => {
+  const rules = (...lines: string[]) => ({ '-S': lines.join('\n') })
+  const udp = 'sudo iptables -I INPUT -p udp -m multiport --dports 53,4001 -j ACCEPT'
+  const closed = `${udp} && sudo netfilter-persistent save`
+  const tcp = '-p tcp -m multiport --dports 53:443,4001 -m comment --comment "web -s" -j ACCEPT'
+  const accepting = '-P INPUT ACCEPT'
+  assert.equal(await advice(rules(accepting, '-P FORWARD DROP', '-A DOCKER -j DROP')), '')
+  assert.equal(await advice(rules(accepting, '-A INPUT -s 192.0.2.7/32 -j DROP')), 'ok')
+  assert.equal(await advice(rules(accepting, '-A INPUT -m conntrack --ctstate INVALID -j DROP')), 'ok')
+  assert.equal(await advice(rules(accepting, '-A INPUT -p udp -j DROP', '-A INPUT -j ACCEPT')), closed)
+  assert.equal(await advice(rules('-P INPUT DROP', '-A INPUT -j web', `-A web ${tcp}`)), closed)
+  const active = { verbose: 'Status: active\nDefault: allow (incoming)' }
+  assert.equal(await advice({ ...rules('-P INPUT DROP'), ...active }), 'ok')
+})

@@ -1,5 +1,5 @@
-// Names the ports of a server that ufw or firewalld does not open. Connections from the machine itself pass both, so an
-// only server has no other way to notice. The result is a warning, because rules that are not read may open the ports.
+// Names the ports of a server that ufw, firewalld or iptables does not open. Connections from the machine itself pass, so
+// an only server has no other way to notice. The result is a warning, because rules that are not read may open them.
 
 import { execFile } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
@@ -63,6 +63,10 @@ export async function checkFirewallPorts(
   mayRead = mayReadRules(),
 ): Promise<Checks> {
   const firewalls = await Promise.all([readUfw(read, device, hasIpv6), readFirewalld(read, device)])
+  // Both write rules of iptables themselves.
+  if (firewalls.every(one => one === undefined))
+    for (const program of hasIpv6 ? ['iptables', 'ip6tables'] : ['iptables'])
+      firewalls.push(await readIptables(read, program, device))
   const results = firewalls
     .filter(one => one !== undefined)
     .flatMap(firewall => {
@@ -147,10 +151,9 @@ async function readUfw(
     commandFor(ports) {
       // The first matching rule decides.
       const verb = ports.some(port => ruleFor(port, false)?.allows === false) ? 'prepend allow' : 'allow'
-      return Array.from(
-        Map.groupBy(ports, port => port.slice(-3)),
-        ([protocol, some]) => `sudo ufw ${verb} ${some.map(port => Number.parseInt(port, 10))}/${protocol}`,
-      ).join(' && ')
+      return numbersByProtocol(ports)
+        .map(([protocol, numbers]) => `sudo ufw ${verb} ${numbers}/${protocol}`)
+        .join(' && ')
     },
   }
 }
@@ -185,4 +188,47 @@ async function readFirewalld(
       return `sudo firewall-cmd --permanent --zone=${zone} ${added} && sudo firewall-cmd --reload`
     },
   }
+}
+
+/** The parts of a rule that `readIptables` understands. Any other one limits the rule to some packets. */
+const knownParts = /^-A \S+| -j .*| --comment (".*"|\S+)| (-[imp]|--dports?|--(ct)?state) \S+/g
+
+async function readIptables(
+  read: Read,
+  program: string,
+  device: string | undefined,
+): Promise<Firewall | Unreadable | undefined> {
+  const listing = await read(program, '-S')
+  if (listing === undefined) return { failedCommand: `${program} -S` }
+  if (!/^-(P INPUT|A INPUT.* -j) (DROP|REJECT)/m.test(listing)) return undefined
+  const targetIn = (chain: string, port: string): string | undefined => {
+    for (const rule of listing.split('\n').filter(line => line.startsWith(`-A ${chain} `))) {
+      const part = (flag: string) => RegExp(` ${flag} (\\S+)`).exec(rule)?.[1]
+      const [target = '', ports] = [part('-j'), part('--dports?')]
+      if (!covers(`${ports ?? '1:65535'}/${part('-p') ?? port.slice(-3)}`, port)) continue
+      if ((part('-i') ?? device) !== device || part('--(?:ct)?state')?.includes('NEW') === false) continue
+      // A port that is open to some sources was limited on purpose.
+      if (rule.replace(knownParts, '') !== '' && !(ports && target === 'ACCEPT')) continue
+      if (target === 'RETURN') return undefined
+      const final = ['ACCEPT', 'DROP', 'REJECT'].includes(target) ? target : targetIn(target, port)
+      if (final !== undefined) return final
+    }
+    return undefined
+  }
+  return {
+    name: program,
+    opens: port => (targetIn('INPUT', port) ?? /^-P INPUT (\w+)/m.exec(listing)?.[1]) === 'ACCEPT',
+    commandFor(ports) {
+      const rules = numbersByProtocol(ports).map(
+        ([protocol, numbers]) =>
+          `sudo ${program} -I INPUT -p ${protocol} -m multiport --dports ${numbers} -j ACCEPT`,
+      )
+      return [...rules, 'sudo netfilter-persistent save'].join(' && ')
+    },
+  }
+}
+
+function numbersByProtocol(ports: readonly string[]): [string, number[]][] {
+  const groups = Map.groupBy(ports, port => port.slice(-3))
+  return Array.from(groups, ([protocol, some]) => [protocol, some.map(port => Number.parseInt(port, 10))])
 }
