@@ -28,7 +28,7 @@ describe("doctor takes a visitor's way", { skip }, () => {
   let delegations = ''
 
   async function doctor(words: string): Promise<Diagnosis> {
-    const command = `NODE_EXTRA_CA_CERTS=roots.pem inxt doctor ${words} --roots ${privateRoot} --json`
+    const command = `export NODE_EXTRA_CA_CERTS=roots.pem; inxt doctor ${words} --roots ${privateRoot} --json`
     const { stdout, stderr } = await lab.try(command)
     return JSON.parse(stdout || assert.fail(stderr))
   }
@@ -69,7 +69,7 @@ describe("doctor takes a visitor's way", { skip }, () => {
     })
     stack.use(founder)
     const [host] = await founder.printed(/e-\w+\.ns\.suffix\.com/)
-    delegations = `suffix NS ${host}.\n${host}. A ${edge}\n`
+    delegations = `suffix NS ${host}.\n${host}. A ${edge}\nadded NS a.ns.suffix.com.\nadded NS b.ns.suffix.com.\n`
     await lab.setParent(delegations)
     await lab.startResolver(authorityResolver)
     await lab.type(`inxt proxy app http://${origin} --yes`)
@@ -77,7 +77,6 @@ describe("doctor takes a visitor's way", { skip }, () => {
     await lab.type('inxt domain add added.com --yes && inxt domain dns set added.com shop SITE app')
     for (const [server] of claimed.matchAll(/(\w{32}\.)?[ab]\.ns\.suffix\.com/g))
       delegations += `claimed NS ${server}.\n`
-    delegations += 'added NS a.ns.suffix.com.\nadded NS b.ns.suffix.com.\n'
     await lab.setParent(delegations)
     for (const name of [...kinds.map(([, host]) => host), 'www.claimed.com']) {
       const visit = `curl -fsS --noproxy '*' --cacert roots.pem --resolve ${name}:443:${edge} https://${name}/`
@@ -115,16 +114,23 @@ describe("doctor takes a visitor's way", { skip }, () => {
     const file = await lab.namespace.file('old.zone', records)
     await startNsd(lab.namespace, 'old', [oldServer], new Map(zones.map(zone => [zone, file])))
     t.after(() => lab.setParent(delegations))
-    await lab.setParent(
-      `${delegations}old A ${oldServer}\n${zones.map(zone => `${zone}. NS old\n`).join('')}`,
-    )
-    await eachKindSays(() => `warning: the name server ${oldServer} gives ${oldServer} for`)
+    await lab.answered(oldServer, '+short added.com A', /^50/)
+    for (const [i, [name, host]] of kinds.entries()) {
+      await lab.setParent(`${delegations}old A ${oldServer}\n${zones[i]}. NS old\n`)
+      assert.match(remarksIn(await doctor(name)), RegExp(`warning: .* gives ${oldServer} for ${host}`))
+    }
   })
 
   test('a CAA record forbids the certificates', async t => {
     t.after(() => lab.setParent(delegations))
     await lab.setParent(`${delegations}@ CAA 0 issue ";"\n`)
     await eachKindSays(() => 'warning: the CAA records of com ')
+  })
+
+  test('the origin is down', async () => {
+    await stopOrigin()
+    await eachKindSays(host => `failed: ${host} has status 50\\d`)
+    await domainCheckSays(/shop.added.com has status 50\d/)
   })
 
   test("the command for the iptables rules of Oracle's images opens the ports", async t => {
@@ -139,17 +145,11 @@ describe("doctor takes a visitor's way", { skip }, () => {
     ])
       await lab.type(`iptables -A INPUT ${rule}`)
     const firewall = async () => (await doctor('--data e1')).checks.find(({ name }) => name === 'firewall')!
-    const visit = `curl -fsS --noproxy '*' -H 'Host: claimed.com' -m 10 http://${edge}/`
+    const visit = `curl -sS --noproxy '*' -H 'Host: claimed.com' -m 10 http://${edge}/`
     assert.notEqual((await lab.try(visit)).code, 0)
     const [, command] = /`(.*) && sudo netfilter-persistent save`/.exec((await firewall()).hint)!
     await lab.type(command!.replaceAll('sudo ', ''))
     await lab.type(visit)
     assert.equal((await firewall()).state, 'ok')
-  })
-
-  test('the origin is down', async () => {
-    await stopOrigin()
-    await eachKindSays(host => `failed: ${host} has status 50\\d`)
-    await domainCheckSays(/shop.added.com has status 50\d/)
   })
 })
