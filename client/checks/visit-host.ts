@@ -77,7 +77,7 @@ export async function visitAtAllPorts(host: string, edge: NetworkEdge): Promise<
     visitHost(host, { ...edge, httpsPort: 0 }),
   ])
   if (works(page!) || (visit.page !== undefined && !works(visit.page))) return visit
-  const hint = `Open TCP port ${httpPort} in all firewalls of ${address}. A web server there must forward it to the edge.`
+  const hint = `Open TCP port ${httpPort} in all firewalls of ${address}. A web server there must forward it.`
   const what = `http://${host}/ ${outcomeText(page!)} at ${address}`
   return { ...visit, httpFault: warning('page', what, page!.status === null ? hint : siteHint) }
 }

@@ -97,6 +97,7 @@ export class VisitorPath {
     const subjects = (name: string): string => listed(named(name).map(({ what }) => what))
     const edgeCount = new Set(visits.map(({ edge }) => edge.address)).size
     const secured = listed(visits.flatMap(({ host, certificate }) => (certificate ? host : [])))
+    const [expiry] = certificates.map(({ what }) => what).sort()
     const sample = domainCount > domains.length ? ` (a sample of ${domainCount} domains)` : ''
     const ofDomains = isPublicNetwork(edges) ? 'the parent zones list the edges' : 'the edges answer'
     const ofIpv6 = this.#lacksIpv6 ? ' (IPv6 not checked: this machine has none)' : ''
@@ -107,7 +108,7 @@ export class VisitorPath {
       'name servers': `all answer for ${subjects('name servers')}${ofIpv6}`,
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: `no record forbids the certificates of ${subjects('CAA')}`,
-      certificate: `valid for ${secured} at each edge; the first expires at ${certificates.map(({ what }) => what).sort()[0]}`,
+      certificate: `valid for ${secured} at each edge; the first expires at ${expiry}`,
       page: `${edgeCount} of ${edges.length} edges send the start page of ${subjects('page')}`,
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))

@@ -78,7 +78,7 @@ interface ServerFault {
 }
 
 const tcpHint =
-  "Resolvers need TCP for large answers. Open its DNS port for TCP in all firewalls, unless this machine's network blocks it."
+  "Resolvers need TCP for large answers. Unless this machine's network blocks it, open it in all firewalls."
 
 const answerMs = 3000
 const lookupMs = 3000

@@ -110,7 +110,8 @@ describe("doctor takes a visitor's way", { skip }, () => {
   })
 
   test('a forgotten name server gives the old address', async t => {
-    const records = `$TTL 60\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS old.com.\n@ A ${oldServer}\n* A ${oldServer}\n`
+    const soa = '$TTL 60\n@ SOA ns hostmaster 1 3600 600 86400 60'
+    const records = `${soa}\n@ NS old.com.\n@ A ${oldServer}\n* A ${oldServer}\n`
     const file = await lab.namespace.file('old.zone', records)
     await startNsd(lab.namespace, 'old', [oldServer], new Map(zones.map(zone => [zone, file])))
     t.after(() => lab.setParent(delegations))

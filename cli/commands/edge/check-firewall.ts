@@ -1,5 +1,5 @@
-// Names the ports of a server that ufw, firewalld or iptables does not open. Connections from the machine itself pass, so
-// an only server has no other way to notice. The result is a warning, because rules that are not read may open them.
+// Names the ports of a server that ufw, firewalld or iptables keeps closed. Connections from the machine itself pass,
+// so an only server has no other way to notice. The result is a warning, because rules that are not read may open them.
 
 import { execFile } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
