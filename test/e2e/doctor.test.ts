@@ -6,6 +6,7 @@ import { after, before, describe, test } from 'node:test'
 import type { Diagnosis } from '../../client/checks/diagnose.ts'
 import { startNsd } from '../conformance/lab.ts'
 import { labMissing } from '../conformance/tools.ts'
+import { invitationFor } from '../harness/launcher.ts'
 import { stopProcess, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { DomainLab, privateRoot } from './domain-lab.ts'
@@ -65,9 +66,10 @@ describe("doctor takes a visitor's way", { skip }, () => {
     const create = `network create --domain suffix.com --authority ${authorityUrl}`
     const founder = await lab.setUpEdge(create, 1, edge, `${origin}/32`, {
       ...env,
-      XDG_CONFIG_HOME: join(namespace.folder, 'first'),
+      XDG_CONFIG_HOME: join(namespace.folder, 'server'),
     })
     stack.use(founder)
+    await lab.type(`inxt network join ${await invitationFor('administrator', founder)} --as admin`)
     const [host] = await founder.printed(/e-\w+\.ns\.suffix\.com/)
     delegations = `suffix NS ${host}.\n${host}. A ${edge}\nadded NS a.ns.suffix.com.\nadded NS b.ns.suffix.com.\n`
     await lab.setParent(delegations)
