@@ -5,8 +5,8 @@
 // twenty peers started together, a quarter of their dials failed. Instead, each client network can hold an
 // eighth of all connections, unfinished handshakes included.
 
-import { noise } from '@chainsafe/libp2p-noise'
 import { identify } from '@libp2p/identify'
+import { noise } from '@libp2p/noise'
 import { ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p'

@@ -3,8 +3,8 @@
 // The library answers every data frame with an update, which doubles the packets of small messages. A filter between
 // the muxer and its connection adds the updates of a stream up, and sends their sum when it is worth a packet.
 
-import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+import { type YamuxMuxerInit, yamux } from '@libp2p/yamux'
 import { channelProtocol } from './stream-opening.ts'
 
 const headerBytes = 12
