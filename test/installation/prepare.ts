@@ -1,4 +1,4 @@
-// `node test/installation/prepare.ts [--last] [--earlier] [--old-format]`: builds the releases for the servers of this
+// `node test/installation/prepare.ts [--earlier] [--old-format]`: builds the releases for the servers of this
 // folder, unless they are there. Each option adds the archive of that release of releases.ts.
 
 import { execFileSync } from 'node:child_process'
@@ -14,8 +14,6 @@ import {
   dropHandshakes,
   earlier,
   earlierFolder,
-  lastRelease,
-  lastReleaseFolder,
   next,
   oldFormat,
   oldFormatFolder,
@@ -58,6 +56,5 @@ function bundleEarlier(commit: string, folder: string) {
   })
 }
 
-if (process.argv.includes('--last')) await bundleEarlier(lastRelease.commit, lastReleaseFolder)
 if (process.argv.includes('--earlier')) await bundleEarlier(earlier.commit, earlierFolder)
 if (process.argv.includes('--old-format')) await bundleEarlier(oldFormat.commit, oldFormatFolder)

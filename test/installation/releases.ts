@@ -13,11 +13,8 @@ export const next = later(1)
 export const withoutHttps = later(2)
 /** Files of the present and the next release, which prepare.ts builds. */
 export const releasesFolder = join(testCache, 'installation', 'releases')
-export const earlier = { version: '0.7.0', commit: previousRelease }
+export const earlier = { version: '0.8.0', commit: previousRelease }
 export const earlierFolder = join(testCache, 'installation', `earlier-${earlier.version}`)
-/** The release from which docs/upgrade.md begins. */
-export const lastRelease = { version: '0.8.0', commit: '8501f60f' }
-export const lastReleaseFolder = join(testCache, 'installation', `earlier-${lastRelease.version}`)
 /** The last release whose data is converted. */
 export const oldFormat = { version: '0.4.0', commit: '12232fd3' }
 export const oldFormatFolder = join(testCache, 'installation', 'earlier')

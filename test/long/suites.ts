@@ -439,7 +439,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'operating-guides-upgrade': {
     summary: 'the output that docs/upgrade.md shows for an upgrade under systemd, and for going back',
     command: 'test/operating-guides/upgrade.ts',
-    preparation: 'test/installation/prepare.ts --last',
+    preparation: 'test/installation/prepare.ts --earlier',
     usualS: 226,
     covers: ['cli/commands/upgrade', 'docs/upgrade.md'],
     debian: ['systemd-container'],

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { temporaryFolder } from '../harness/place.ts'
-import { lastRelease, lastReleaseFolder, releasesFolder, version } from '../installation/releases.ts'
+import { earlier, earlierFolder, releasesFolder, version } from '../installation/releases.ts'
 import { stepsIn } from '../manual/examples.ts'
 import { bootMachine } from '../platforms/container.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
@@ -18,9 +18,9 @@ const address = '203.0.113.1'
 execFileSync('ip', ['address', 'add', `${address}/32`, 'dev', 'lo'])
 const folder = await temporaryFolder('guides', stack)
 const shared = join(folder, 'shared')
-const installed = `inxt-${lastRelease.version}-linux-x64`
+const installed = `inxt-${earlier.version}-linux-x64`
 const archive = `inxt-${version}-linux-x64.tar.gz`
-await cp(lastReleaseFolder, shared, { recursive: true })
+await cp(earlierFolder, shared, { recursive: true })
 await cp(join(releasesFolder, archive), join(shared, archive))
 
 const machine = stack.use(await bootMachine(join(folder, 'server'), shared, { hasContainers: true }))
@@ -33,7 +33,7 @@ await machine.run('mkdir mysite; echo Hello >mysite/index.html; inxt publish ./m
 
 const server = { address, run: (line: string) => machine.attempt(line, { timeoutMs: 900_000 }) }
 const visit = `curl -sk --connect-to ::${address}: https://mysite.cdn.example.org/`
-for (const section of ['Upgrade a server', `Go back to ${lastRelease.version}`]) {
+for (const section of ['Upgrade a server', `Go back to ${earlier.version}`]) {
   for (const step of await stepsIn('upgrade.md', section))
     await follow(server, step, { before: 'sudo() { "$@"; };' })
   assert.equal(await machine.run(visit), 'Hello\n')

@@ -13,8 +13,6 @@ import { beginStage } from './visitors.ts'
 
 const [first, second, third] = [serverAt(1), serverAt(2), serverAt(3)]
 const create = `network create --domain ${suffix} --authority none`
-const origins = { 'https://origin.example': { restartWait: 0 } }
-const publishApp = 'publish app app --yes --skip-trial'
 const block = (page: string): string => `rule add corp block --path /${page}.txt --except-query open --yes`
 const pages = ['earlier', 'mixed', 'missed', 'upgraded']
 
@@ -29,15 +27,12 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   mkdirSync(join(servers.folder, 'corp'))
   for (const file of ['index.html', 'form.txt', ...pages.map(page => `${page}.txt`)])
     writeFileSync(join(servers.folder, 'corp', file), file)
-  mkdirSync(join(servers.folder, 'app'))
-  writeFileSync(join(servers.folder, 'app', '_proxy.json'), JSON.stringify({ origins }))
-  writeFileSync(join(servers.folder, 'app', '_redirects'), '/* https://origin.example/:splat 200')
   await ada(earlier, 'publish corp corp --yes')
   const earlierRule = await ada(earlier, block('earlier'))
   await ada(earlier, 'rule add corp limit 6000/min --ban 1h --yes')
   await ada(present, block('mixed'))
 
-  beginStage('a stopped edge of the earlier release prevents only what it lacks')
+  beginStage('a stopped edge of the earlier release is remembered, and gets the rule that it missed')
   await servers.startEdge(present, first, create)
   // A restarted sequencer makes its first change only when it has heard all edges.
   await servers.invite(present, first, 'publisher')
@@ -47,7 +42,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await servers.refuses(present, 'ada', block('missed'), /only 2 of 3 edges confirmed/)
   await servers.stopAll()
   await Promise.all([servers.startEdge(present, first, create), servers.startEdge(present, second, enter)])
-  await servers.refuses(present, 'ada', publishApp, new RegExp(`${third} runs release 0.7.0`))
+  await untilRemembered(false)
   await servers.startEdge(earlier, third, enter)
   await requireBlocked(third, pages.slice(0, 3))
 
@@ -65,7 +60,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   beginStage('a stopped edge of this release prevents nothing')
   await untilRemembered(true)
   await servers.stopEdge(third)
-  await ada(present, `${publishApp} --dry-run`)
+  await ada(present, 'publish corp corp --yes --dry-run')
   await ada(present, 'network invite publisher --domain added.test')
   await ada(present, 'network device link')
   await ada(present, 'domain add other.test --yes')
@@ -95,7 +90,7 @@ function untilRemembered(isUpgraded: boolean): Promise<unknown> {
   return until(`${second} knows the release of ${third}`, 30_000, async () => {
     const { peerFeatures } = await callEdge({ address: second, httpPort: 80 }, edgeApi.status, {})
     return peerFeatures?.find(
-      one => one.address === third && one.features?.includes('origin-options') === isUpgraded,
+      one => one.address === third && one.features?.includes('home-edge') === isUpgraded,
     )
   })
 }
