@@ -13,13 +13,12 @@ import { edgeReports } from '../client/edges/status.ts'
 import { write } from '../client/gate/testing-repository.ts'
 import { actsAsMember } from '../client/io/as-member.ts'
 import { parseProfile } from '../client/network/network-profile.ts'
-import { checkProxyFields, checkReleases } from '../client/publish/earlier-edges.ts'
+import { checkReleases } from '../client/publish/earlier-edges.ts'
 import { hashFiles } from '../client/publish/hash-folder.ts'
 import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
 import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
 import { keepVersions } from '../client/publish/version-notes.ts'
 import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
-import { buildFixture } from '../content/dag/testing-dags.ts'
 import { scanFolder } from '../content/io/scan-folder.ts'
 import { edgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { startEdge } from '../registry-contract/built-in/io/testing-edge.ts'
@@ -37,7 +36,7 @@ describe('a publication session', () => {
   after(() => chain[Symbol.asyncDispose]())
 
   /** The first edge of the profile gives no status. */
-  async function serve(t: TestContext, release = '0.7.0', access = () => 'public'): Promise<SessionOptions> {
+  async function serve(t: TestContext, release = '0.8.0', access = () => 'public'): Promise<SessionOptions> {
     const { addresses, folder } = chain
     const sequencer = chain.edges[0]!
     const file = join(import.meta.dirname, 'releases', release, 'responses.json')
@@ -75,34 +74,20 @@ describe('a publication session', () => {
     await session.channel()
   })
 
-  test('an edge of release 0.6.0 stops a publication unless that is allowed, and one of 0.7.0 does not', async t => {
-    for (const release of ['0.6.0', '0.7.0']) {
+  test('an edge of release 0.7.0 stops a publication unless that is allowed, and one of 0.8.0 does not', async t => {
+    for (const release of ['0.7.0', '0.8.0']) {
       await using session = await openSession(await serve(t, release), 'shop')
       const checking = checkReleases(session, version(1))
-      if (release === '0.7.0') await checking
-      else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.7\.0 first/ })
+      if (release === '0.8.0') await checking
+      else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.8\.0 first/ })
       await checkReleases(session, version(1), true)
-    }
-  })
-
-  test('an edge of release 0.7.0 stops only a version with origin settings that it does not know', async t => {
-    await using session = await openSession(await serve(t, '0.7.0'), 'shop')
-    const check = async (settings: object, isAllowed = false): Promise<void> => {
-      const text = JSON.stringify({ origins: { 'https://a.example': settings } })
-      const { root, get } = await buildFixture({ '_proxy.json': text })
-      await checkProxyFields({ ...session, blocks: { get } }, root, isAllowed)
-    }
-    await check({ balance: true })
-    for (const settings of [{ headers: {} }, { restartWait: 0 }, { balance: 'address' }]) {
-      await assert.rejects(check(settings), { code: 'publish/unsupported', message: /0\.7\.0, which lacks/ })
-      await check(settings, true)
     }
   })
 
   test('an external wallet is not opened while the files are hashed, nor after that fails', async t => {
     t.after(() => withdrawKeys())
     const denied = Promise.withResolvers<void>()
-    const options = await serve(t, '0.7.0', () => {
+    const options = await serve(t, '0.8.0', () => {
       denied.resolve()
       return 'denied'
     })

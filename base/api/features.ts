@@ -4,18 +4,13 @@
 // Add a row when a command relies on something new in edges. Names are public, so they never change.
 
 export const features = {
-  'origin-options': {
-    release: '0.8.0',
-    phrase: 'headers, restartWait and balance by address in _proxy.json',
-  },
-  'store-check': { release: '0.8.0', phrase: 'the check of stores' },
   'home-edge': { release: '0.9.0', phrase: 'home edges' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {
   /** First release with the feature. */
   readonly release: `${number}.${number}.${number}`
-  /** Noun phrase that completes "release 0.7.0, which lacks …". */
+  /** Noun phrase that completes "release 0.8.0, which lacks …". */
   readonly phrase: string
 }
 
@@ -66,12 +61,14 @@ const commonFeatures = [
   'zone-hand-over',
   'certificates-first',
   'plain-rules',
+  'origin-options',
+  'store-check',
 ]
 
 export const announcedFeatures = [...commonFeatures, ...Object.keys(features)]
 
 /** The previous release. No older one can share a network with this release, or run on its data. */
-export const oldestPeerRelease = '0.7.0'
+export const oldestPeerRelease = '0.8.0'
 
 export const isOutdated = (version: string): boolean => isBefore(version, oldestPeerRelease)
 
@@ -85,7 +82,7 @@ export function hasFeature(edge: Announcement, feature: Feature): boolean {
   return edge.features?.includes(feature) ?? false
 }
 
-/** Returns a text such as `release 0.7.0`. Release 0.2.0 reports the version 0.1.0. */
+/** Returns a text such as `release 0.8.0`. Release 0.2.0 reports the version 0.1.0. */
 export function releaseText({ version }: Announcement): string {
   return isBefore(version, '0.3.0') ? 'release 0.2.0 or earlier' : `release ${numbersOf(version).join('.')}`
 }

@@ -29,9 +29,7 @@ export async function checkAdmission(
     }),
   )
   if (answer === undefined) {
-    const error = sent.find(({ status }) => status !== 404)
-    // Edges of release 0.7.0 lack the route, which is no fault of theirs.
-    if (error === undefined && sent.length > 0) return notApplicable
+    const [error] = sent
     const cause = error === undefined ? '' : ` (${error.message})`
     return [notChecked('admission', `no edge says which edges ${name} admits${cause}`)]
   }

@@ -1,7 +1,6 @@
 // Has an edge try the key-value store, databases, buckets and secrets of a site. A start page may work without them.
 
 import type { ProblemKind } from '../../base/api/edge.ts'
-import { hasFeature } from '../../base/api/features.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -43,13 +42,7 @@ export async function checkStores(
       ? notApplicable
       : [leavingUnknown('readers', notChecked(name, printableText(why), printableText(hint)))]
   try {
-    const able = requireLive(reports).filter(({ status }) => hasFeature(status, 'store-check'))
-    if (able.length === 0)
-      return await untried(
-        `the edges are too old to try the stores of ${site}`,
-        `\`inxt kv list ${site}\` tries one.`,
-      )
-    const { failures, isComplete, lacksSecret } = await askInTurn(able, ({ edge }) =>
+    const { failures, isComplete, lacksSecret } = await askInTurn(requireLive(reports), ({ edge }) =>
       callEdge(edge, storeCheckApi.check, { params: { name: site }, timeoutMs }),
     )
     if (failures.length === 0 && !isComplete)

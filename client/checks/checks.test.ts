@@ -110,7 +110,7 @@ function reportsOf(
     const obstacle = edge?.obstacle && { what: edge.obstacle, hint: 'Wait.' }
     const status = edge && {
       address,
-      version: edge.isEarlier ? '0.6.0' : '0.7.0',
+      version: edge.isEarlier ? '0.7.0' : '0.8.0',
       serving,
       domains: { problems: [] },
       members: serving.map(host => ({ host, standing: 'alive' })),
@@ -155,8 +155,8 @@ test('an edge that is too old for this release is named, and one that does not a
     checks.filter(({ name }) => name === 'release').map(({ what, hint }) => [what, hint]),
     [
       [
-        '192.0.2.2 runs release 0.6.0, which is too old for this release',
-        'Upgrade all edges to release 0.7.0 first, one release at a time.',
+        '192.0.2.2 runs release 0.7.0, which is too old for this release',
+        'Upgrade all edges to release 0.8.0 first, one release at a time.',
       ],
     ],
   )

@@ -31,7 +31,7 @@ const edgeAt = (address: string) => ({
 function reportOf(address: string, status: object | undefined): EdgeReport {
   const usual = {
     address,
-    version: '0.7.0',
+    version: '0.8.0',
     serving: [address],
     members: [],
     chain: {},
@@ -49,12 +49,16 @@ test('the summary claims nothing that was not tried', async () => {
   assert.partialDeepStrictEqual(skipped, [{ name: 'name', state: 'warning', isUnchecked: true }])
 })
 
-test('stores that earlier edges cannot try leave the visitors unknown, unless the site has no functions', async () => {
+test('stores that no edge has tried leave the visitors unknown, unless the site has no functions', async () => {
+  await using server = createServer((_, response) => response.writeHead(404, { connection: 'close' }).end())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edge = { ...edgeAt('127.0.0.1'), httpPort: (server.address() as AddressInfo).port }
   const check = (hasFunctions?: boolean) =>
-    checkStores([reportOf('192.0.2.1', {})], 'shop', async () => hasFunctions)
+    checkStores([{ ...reportOf(edge.address, {}), edge }], 'shop', async () => hasFunctions)
   for (const hasFunctions of [true, undefined]) {
     const { readers } = verdictOf([ok('page', ''), ...(await check(hasFunctions))])
-    assert.deepEqual(readers, { state: 'unknown', what: 'the edges are too old to try the stores of shop' })
+    assert.equal(readers.state, 'unknown')
+    assert.match(readers.what, /^no edge has tried the stores of shop/)
   }
   assert.deepEqual(await check(false), [])
 })
@@ -149,17 +153,12 @@ test('admitted edges are not checked if no edge answers, and earlier edges add n
   assert.partialDeepStrictEqual(await check(() => Promise.reject(new Fault('net/unreachable', 'silent'))), [
     { name: 'admission', isUnchecked: true },
   ])
-  assert.deepEqual(
-    await check(() => Promise.reject(new SentFault('edge/failed', '192.0.2.1', 'status 404', 404, {}))),
-    [],
-  )
   assert.deepEqual(await check(async () => ({ lists: [] })), [])
 })
 
-test('the error of an edge is not taken for a missing route, even beside an earlier edge', async () => {
-  const statuses: Record<string, number> = { '192.0.2.1': 404, '192.0.2.2': 500 }
-  const checks = await checkAdmission(Object.keys(statuses).map(edgeAt), 'shop', ({ address }) =>
-    Promise.reject(new SentFault('edge/failed', address, 'it broke', statuses[address]!, {})),
+test('the error of an edge that does not list the admitted edges is named', async () => {
+  const checks = await checkAdmission([edgeAt('192.0.2.2')], 'shop', ({ address }) =>
+    Promise.reject(new SentFault('edge/failed', address, 'it broke', 500, {})),
   )
   assert.partialDeepStrictEqual(checks, [
     { isUnchecked: true, what: 'not checked: no edge says which edges shop admits (192.0.2.2: it broke)' },
@@ -173,7 +172,7 @@ test('visitors fail if a site lacks a secret that it declares', async () => {
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const edge = { ...edgeAt('127.0.0.1'), httpPort: (server.address() as AddressInfo).port }
-  const report = { ...reportOf(edge.address, { features: ['store-check'] }), edge }
+  const report = { ...reportOf(edge.address, {}), edge }
   const { readers } = verdictOf(await checkStores([report], 'shop', async () => true))
   assert.deepEqual(readers, { state: 'failed', what: 'a secret that shop declares is not set' })
 })

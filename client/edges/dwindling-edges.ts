@@ -63,7 +63,7 @@ export function findingOf(list: AdmittedList): EdgeFinding | undefined {
 export const askForAdmittedLists = (edge: EdgeEndpoint, name: string) =>
   callEdge(edge, admittedEdgeApi.lists, { query: { name }, timeoutMs })
 
-/** `name` is a domain or a site of an open network. Edges of release 0.7.0 report nothing. */
+/** `name` is a domain or a site of an open network. */
 export async function readAdmittedLists(
   edges: readonly EdgeEndpoint[],
   name: string,

@@ -21,11 +21,9 @@ type Reports = readonly {
   readonly status: Announcement | undefined
 }[]
 
-type StatusReport = Awaited<ReturnType<typeof readFeatures>>[number]
-
 export interface MissingFeature {
   readonly addresses: readonly string[]
-  /** Such as `192.0.2.1 runs release 0.7.0, which lacks the check of stores`. */
+  /** Such as `192.0.2.1 runs release 0.8.0, which lacks home edges`. */
   readonly what: string
   readonly hint: string
 }
@@ -47,10 +45,7 @@ export function readFeatures(edges: readonly EdgeEndpoint[], timeoutMs = 3000) {
 
 /** Works like `readFeatures`, but an edge that does not answer gets the latest status that the others remember. */
 export async function recallFeatures(edges: readonly EdgeEndpoint[]): Promise<Reports> {
-  return withRemembered(await readFeatures(edges))
-}
-
-export function withRemembered(reports: readonly StatusReport[]): Reports {
+  const reports = await readFeatures(edges)
   const remembered = reports.flatMap(({ status }) => status?.peerFeatures ?? [])
   remembered.sort((a, b) => b.startedAt - a.startedAt)
   return reports.map(({ edge, status }) => ({

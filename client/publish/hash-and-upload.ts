@@ -17,7 +17,7 @@ import { addressesOf, type Network, type NetworkEdge } from '../network/network-
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
 import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
-import { checkProxyFields, checkReleases } from './earlier-edges.ts'
+import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
@@ -108,7 +108,6 @@ export async function prepareUpload(
   const session = stack.use(await openSession(request, name, preparing))
   const imported = await importing
   if (isLive) await checkReleases(session, imported.root, request.allowEarlierEdges)
-  await checkProxyFields(session, imported.root, request.allowEarlierEdges)
   const summary = summaryOf(name, imported)
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)

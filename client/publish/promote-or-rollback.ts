@@ -17,7 +17,7 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
-import { checkProxyFields, checkReleases } from './earlier-edges.ts'
+import { checkReleases } from './earlier-edges.ts'
 import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
 import { cidOf, contenthashOf } from './point-name.ts'
@@ -81,7 +81,6 @@ export async function switchVersion(
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
   await checkReleases(session, cid, request.allowEarlierEdges)
-  await checkProxyFields(session, cid, request.allowEarlierEdges)
   const commit = isReturn ? undefined : await checkPromotion(liveSiteOf(session, name), next, request)
   if (!isReturn) await confirmPreviewBuild(request, name, versionFiles(blocks.get, cid))
   const { keyId } = await readAccess(blocks.get, cid)

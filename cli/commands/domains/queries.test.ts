@@ -61,7 +61,7 @@ function foundTeam(): Team {
 const team = foundTeam()
 let addresses = 0
 
-async function listen(t: TestContext, routes: Routes, version = '0.7.0') {
+async function listen(t: TestContext, routes: Routes, version = '0.8.0') {
   const address = `127.0.0.${++addresses}`
   const meter = createMeter()
   const status = serve({ ...edgeApi.status, response: v.unknown() }, () => ({ version }))
