@@ -144,7 +144,12 @@ describe('the three uses', () => {
     assert.equal(hosts.length, 2)
     for (const host of hosts) assert.deepEqual(await dns.resolve4(host), [edge.address])
     await assert.rejects(dns.resolve4('parked.test'), { code: 'ENODATA' })
-    assert.match((await network.run('ada', 'domain list')).stdout, /parked\.test .*\n.*shop\.test +the edges/)
+    // The edge serves shop.test before it has looked up the delegation.
+    const listed = await until('the look-up of shop.test', 120_000, async () => {
+      const { stdout } = await network.run('ada', 'domain list')
+      return /shop\.test +unknown/.test(stdout) ? undefined : stdout
+    })
+    assert.match(listed, /parked\.test .*\n.*shop\.test +the edges/)
   })
 
   test('the check of the domain passes with a local authority, and says that it has no HTTPS', async () => {
