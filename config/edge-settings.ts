@@ -43,9 +43,9 @@ export const edgeSettings = {
     unit: 'label',
     pattern: /^(-?([1-8]?\d(\.\d{1,15})?|90), ?-?((1[0-7]\d|[1-9]?\d)(\.\d{1,15})?|180))?$/,
     expected: 'a latitude and a longitude in degrees, such as 50.1,8.7 or 40.7,-74, or empty',
-    description: 'Place of the machine, from which DNS estimates its distance to visitors.',
+    description: 'Location of the machine, from which DNS estimates its distance to visitors.',
     advice:
-      'Set it if `inxt doctor` asks for it. The default is `edge.country`, or the place of the address.',
+      'Set it if `inxt doctor` asks for it. The default is `edge.country`, or the GeoIP location of the address.',
   },
   'edge.contact': {
     default: '',

@@ -18,7 +18,7 @@ test('each warning names the edge and one setting', () => {
   for (const [changes, expected] of [
     [
       [{}, { place: undefined }],
-      /^warning: the place of 192.0.2.2 is unknown\. Set edge.location on 192.0.2.2 /,
+      /^warning: the location of 192.0.2.2 is unknown\. Set edge.location on 192.0.2.2 /,
     ],
     [
       [{ isContradicted: true }],

@@ -16,7 +16,7 @@ export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | '
     const { place, isStated, isContradicted, lacksIpv6 } = location
     const found: CheckResult[] = []
     if (place === undefined)
-      found.push(warning('location', `the place of ${address} is unknown`, locationHint(address)))
+      found.push(warning('location', `the location of ${address} is unknown`, locationHint(address)))
     else if (isContradicted) {
       const source = isStated ? 'its settings put it' : 'the country database puts it'
       const where = `latitude ${place.latitude.toFixed(0)}, longitude ${place.longitude.toFixed(0)}`

@@ -60,7 +60,7 @@ export async function awaitFunds(edge: NewEdge, options: FundsOptions): Promise<
   }
   requireNotWithdrawn(edge.data)
   const { line, paint } = noticeTerminal(options)
-  line(`\n  A new edge earns nothing until owners of sites name it in their accounts.`)
+  line(`\n  A new edge earns nothing until owners of sites allow it to bill their accounts.`)
   line(`\n  The wallet of this edge is ${paint('cyan', wallet)}.`)
   const mayBuy = options.start && (options.yes === true || canAsk())
   let hasOrdered = false
