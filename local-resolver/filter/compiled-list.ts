@@ -1,10 +1,8 @@
 // A parsed list as bytes, from which a restart takes it without parsing (docs/decisions/0103):
 //   CRC-32 of the rest, length of the head       4 bytes each
-//   SHA-256 of the key                           32 bytes
-//   head: counts, and the rarer rules            in V8's serialisation format, padded to a multiple of 4 bytes
+//   head: key, counts, and the rarer rules       in V8's serialisation format, padded to a multiple of 4 bytes
 //   the two arrays of the `NameTable`            in the byte order of the machine
 
-import { hash } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
 import type { Work } from '../../base/work-in-steps.ts'
@@ -12,8 +10,11 @@ import type { BlockedNames } from './blocked-names.ts'
 import { NameTable, type PackedNames } from './name-table.ts'
 import type { ListCounts } from './parse-block-lists.ts'
 
-/** Raise it when the layout or the meaning of a line changes. */
-export const compiledFormat = 3
+/**
+ * The layout, and the release that last changed the meaning of a line. Change it only with one of these, because DNS
+ * waits at the next start until every large list is compiled again.
+ */
+export const compiledFormat = '2 0.8.0'
 
 export interface CompiledList {
   readonly counts: ListCounts
@@ -23,17 +24,17 @@ export interface CompiledList {
 }
 
 interface Head extends Omit<CompiledList, 'rules'> {
+  readonly key: string
   readonly rules: Omit<CompiledList['rules'], 'names'>
   readonly table: Omit<PackedNames, 'starts' | 'entries'>
   readonly startCount: number
 }
 
-export const prefixBytes = 40
+const prefixBytes = 8
 /** A quarter of a millisecond on a Raspberry Pi. */
 const checkedBytesPerStep = 256 * 1024
 
 const paddingOf = (bytes: number): number => (4 - (bytes % 4)) % 4
-const digestOf = (key: string): Buffer => hash('sha256', key, 'buffer')
 const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength)
 
@@ -42,28 +43,20 @@ export function encodeList({ counts, rules: all, firstLines }: CompiledList, key
   const { starts, entries, ...table } = all.names.packed()
   const { patterns, expressions, hosts, rewrites, rewritesBelow, cancelled } = all
   const rules = { patterns, expressions, hosts, rewrites, rewritesBelow, cancelled }
-  const head = serialize({ counts, rules, firstLines, table, startCount: starts.length } satisfies Head)
+  const head = serialize({ key, counts, rules, firstLines, table, startCount: starts.length } satisfies Head)
   const length = bytesOf(Uint32Array.of(head.length))
-  const parts = [
-    length,
-    digestOf(key),
-    head,
-    new Uint8Array(paddingOf(head.length)),
-    bytesOf(starts),
-    bytesOf(entries),
-  ]
+  const parts = [length, head, new Uint8Array(paddingOf(head.length)), bytesOf(starts), bytesOf(entries)]
   const filled = parts.filter(part => part.length > 0)
   return [bytesOf(Uint32Array.of(filled.reduce((sum, part) => crc32(part, sum), 0))), ...filled]
 }
 
-/** Needs only the first `prefixBytes` of a list. */
-export const hasKey = (bytes: Uint8Array, key: string): boolean =>
-  digestOf(key).equals(bytes.subarray(8, prefixBytes))
+/** The head begins with the key as plain text, so this many bytes of a list contain it. */
+export const keyBytesMax = 512
 
 /** Returns undefined if the bytes are damaged, or belong to another key. The result uses `buffer` without a copy. */
 export function* decodeList(buffer: ArrayBuffer, key: string): Work<CompiledList | undefined> {
   const bytes = new Uint8Array(buffer)
-  if (bytes.length <= prefixBytes || !hasKey(bytes, key)) return undefined
+  if (bytes.length <= prefixBytes) return undefined
   const [checksum, headBytes = 0] = new Uint32Array(buffer, 0, 2)
   let sum = 0
   for (let at = 4; at < bytes.length; at += checkedBytesPerStep) {
@@ -71,7 +64,7 @@ export function* decodeList(buffer: ArrayBuffer, key: string): Work<CompiledList
     yield
   }
   const head = sum === checksum ? headIn(bytes.subarray(prefixBytes, prefixBytes + headBytes)) : undefined
-  if (head === undefined) return undefined
+  if (head?.key !== key) return undefined
   const starts = new Uint32Array(buffer, prefixBytes + headBytes + paddingOf(headBytes), head.startCount)
   const entries = new Uint16Array(buffer, starts.byteOffset + starts.byteLength, starts.at(-1))
   const { counts, rules, firstLines, table } = head

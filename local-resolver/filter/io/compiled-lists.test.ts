@@ -16,12 +16,14 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { deserialize } from 'node:v8'
 import { listFileOf } from '../../../base/io/download-lists.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
 import { decide } from '../blocked-names.ts'
 import { type BlockListOptions, BlockLists, type ListSource } from './block-list-files.ts'
+import { CompiledLists } from './compiled-lists.ts'
 
 const filler = Array.from({ length: 10_000 }, (_, i) => `||ads${i}.example^`)
 const rarer = [
@@ -103,6 +105,17 @@ test('a large list is compiled once, and again only if it or its compiled file h
   }
   using _ = await open([])
   assert.deepEqual(await compiledFiles(), [])
+})
+
+test('a compiled file has the key and layout of release 0.8.0, so that an upgrade compiles nothing', async t => {
+  const { source, folder, compiledFiles } = await setUp(t)
+  await writeFile(source.file, text)
+  using lists = new CompiledLists(folder, silentLog)
+  await lists.load({ id: 'list', path: source.file, version: '1', kind: 'block', isDownloaded: false })
+  const bytes = await readFile((await compiledFiles())[0]!)
+  const { key, ...rest } = deserialize(bytes.subarray(8))
+  assert.equal(key, '2 0.8.0 block false 1')
+  assert.deepEqual(Object.keys(rest), ['counts', 'rules', 'firstLines', 'table', 'startCount'])
 })
 
 test('an outdated compiled file is not read beyond its key', async t => {

@@ -12,9 +12,8 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { programVersion } from '../../../base/io/version.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
-import { type CompiledList, compiledFormat, decodeList, hasKey, prefixBytes } from '../compiled-list.ts'
+import { type CompiledList, compiledFormat, decodeList, keyBytesMax } from '../compiled-list.ts'
 import { listLimits } from '../parse-block-lists.ts'
 import type { CompilerFault, CompilerJob, CompilerReply } from './list-compiler.ts'
 import type { ListFormat } from './parse-list.ts'
@@ -99,7 +98,7 @@ export class CompiledLists implements Disposable {
 }
 
 function keyOf({ kind, isDownloaded, version }: LargeList): string {
-  return [compiledFormat, programVersion().version, kind, isDownloaded, version].join(' ')
+  return [compiledFormat, kind, isDownloaded, version].join(' ')
 }
 
 async function readCompiled(path: string, key: string): Promise<CompiledList | undefined> {
@@ -111,8 +110,8 @@ async function readCompiled(path: string, key: string): Promise<CompiledList | u
 async function readBuffer(path: string, key: string): Promise<ArrayBuffer | undefined> {
   await using file = await open(path)
   const { size } = await file.stat()
-  const { buffer: prefix } = await file.read(new Uint8Array(prefixBytes), 0, prefixBytes, 0)
-  if (size > fileBytesMax || !hasKey(prefix, key)) return undefined
+  const { buffer: start } = await file.read(Buffer.alloc(keyBytesMax), 0, keyBytesMax, 0)
+  if (size > fileBytesMax || !start.includes(key)) return undefined
   const bytes = new Uint8Array(size)
   await file.read(bytes, 0, size, 0)
   return bytes.buffer
