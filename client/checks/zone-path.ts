@@ -18,7 +18,7 @@ import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { parentFromEdge } from '../io/edge-dns.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
-import { type CheckResult, ok, warning } from './check-result.ts'
+import { type CheckResult, notChecked, ok, warning } from './check-result.ts'
 import { findZoneAbove, type SuffixParent } from './delegation.ts'
 import { checkOldDs, checkSignatures } from './dnssec.ts'
 import { doctorHint, startHint } from './edges.ts'
@@ -181,15 +181,25 @@ export class ZonePath implements Disposable {
       isSilent: asked.every(one => one === undefined || ('isSilent' in one && one.isSilent)),
       lacksIpv6: asked.includes(undefined),
       servers: [good.length > 0 ? ok('name servers', zone) : none, ...faults],
-      withoutTcp: good
-        .filter(({ hasTcp }) => !hasTcp)
-        .map(({ address }) =>
-          warning('name servers', `the name server ${address} does not answer over TCP`, tcpHint),
-        ),
+      withoutTcp: await this.#checkTcp(good),
       dnssec: hasValid ? [...signed.map(asWarning), ...checkOldDs(zone, ds, keyAnswers)] : signed,
       hosts: new Map(hosts.map((host, i) => [host, good.flatMap(({ answers }) => answers[i] ?? [])])),
       caa: good[0]?.caa ?? [],
     }
+  }
+
+  /** A root server that answers only over UDP shows that the fault is in this machine's network. */
+  async #checkTcp(servers: readonly ServerAnswers[]): Promise<CheckResult[]> {
+    const name = 'name servers'
+    if (servers.every(({ hasTcp }) => hasTcp)) return []
+    const query = { server: this.#viewpoint.roots[0]!, port: 53, name: '.', type: types.SOA, timeoutMs: 1500 }
+    const [udp, tcp] = await Promise.all(
+      [false, true].map(overTcp => queryDns({ ...query, overTcp }).catch(withoutFault)),
+    )
+    if (udp && !tcp) return [notChecked(name, "this machine's network blocks DNS over TCP")]
+    return servers
+      .filter(({ hasTcp }) => !hasTcp)
+      .map(({ address }) => warning(name, `the name server ${address} does not answer over TCP`, tcpHint))
   }
 
   /** Returns the closest CAA records above a zone, which govern it unless it has its own (RFC 8659 §3). */

@@ -18,11 +18,12 @@ export async function visitDomain(
   const check = new HostCheck({ ...network, serving: [], helper: zone.answering[0], path, needsPage: false })
   await check.checkZone(domain, targets, servers)
   const pages = checkPages(check.visits, () => false).filter(({ state }) => state !== 'ok')
-  const isProblem = (page: CheckResult) =>
-    page.state === 'failed' || check.visits.some(one => one.httpFault === page)
-  const textOf = ({ what, hint }: CheckResult): string => `${what}. ${hint}`
+  const all = [...check.results, ...pages]
+  // A page that works over HTTPS is only a note, because port 80 may be closed on purpose.
+  const isProblem = (one: CheckResult) => (pages.includes(one) ? one.state === 'failed' : !one.isUnchecked)
+  const textOf = ({ what, hint }: CheckResult): string => `${what}. ${hint}`.trim()
   return {
-    problems: [...check.results, ...pages.filter(isProblem)].map(textOf),
-    notes: pages.filter(page => !isProblem(page)).map(textOf),
+    problems: all.filter(isProblem).map(textOf),
+    notes: all.filter(one => !isProblem(one)).map(textOf),
   }
 }
