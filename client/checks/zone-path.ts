@@ -27,6 +27,8 @@ import { asWarning, visitorsFail } from './verdict.ts'
 /** The machine from which the checks are made. */
 export interface Viewpoint {
   readonly roots: readonly string[]
+  /** Port of the root server that shows whether this machine can use TCP. The default is 53. */
+  readonly rootPort?: number
   /** Public address of the edge on this machine. */
   readonly ownAddress?: string | undefined
 }
@@ -192,7 +194,8 @@ export class ZonePath implements Disposable {
   async #checkTcp(servers: readonly ServerAnswers[]): Promise<CheckResult[]> {
     const name = 'name servers'
     if (servers.every(({ hasTcp }) => hasTcp)) return []
-    const query = { server: this.#viewpoint.roots[0]!, port: 53, name: '.', type: types.SOA, timeoutMs: 1500 }
+    const { roots, rootPort = 53 } = this.#viewpoint
+    const query = { server: roots[0]!, port: rootPort, name: '.', type: types.SOA, timeoutMs: 1500 }
     const [udp, tcp] = await Promise.all(
       [false, true].map(overTcp => queryDns({ ...query, overTcp }).catch(withoutFault)),
     )

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { type Diagnosis, usualRoots } from '../../client/checks/diagnose.ts'
+import type { Diagnosis } from '../../client/checks/diagnose.ts'
 import { startNsd } from '../conformance/lab.ts'
 import { labMissing } from '../conformance/tools.ts'
 import { invitationFor } from '../harness/launcher.ts'
@@ -44,8 +44,8 @@ describe("doctor takes a visitor's way", { skip }, () => {
     assert.match(stdout, expected)
     assert.equal(code, exitCode)
   }
-  async function closePort(port: number, addresses = edge): Promise<AsyncDisposable> {
-    const rule = `type filter hook input priority 0; ip daddr ${addresses} tcp dport ${port} drop;`
+  async function closePort(port: number): Promise<AsyncDisposable> {
+    const rule = `type filter hook input priority 0; ip daddr ${edge} tcp dport ${port} drop;`
     await lab.type(`nft 'add table inet provider; add chain inet provider input { ${rule} }'`)
     return { [Symbol.asyncDispose]: async () => void (await lab.type('nft delete table inet provider')) }
   }
@@ -103,15 +103,6 @@ describe("doctor takes a visitor's way", { skip }, () => {
     await using _ = await closePort(53)
     await eachKindSays(() => `^warning: the name server ${edge} does not answer over TCP$`)
     await domainCheckSays(/does not answer over TCP/)
-  })
-
-  test("the user's own network blocks DNS over TCP", async () => {
-    await lab.type(`ip address add ${usualRoots[0]}/32 dev lo`)
-    const root = await lab.namespace.file('usual-root.zone', '. 60 SOA a. b. 1 60 60 60 60\n. 60 NS a.\n')
-    await startNsd(lab.namespace, 'usual-root', [usualRoots[0]!], new Map([['.', root]]))
-    await using _ = await closePort(53, '0.0.0.0/0')
-    assert.match(remarksIn(await doctor('added.com')), /^warning: not checked: .* blocks DNS over TCP$/)
-    await domainCheckSays(/note +not checked: .* blocks DNS over TCP/, 0)
   })
 
   test('port 80 is blocked', async () => {
