@@ -97,7 +97,7 @@ export function createDashboard(
     const { pathname } = url
     const parameters = Object.fromEntries(url.searchParams)
     if (method === 'GET' || method === 'HEAD') {
-      const file = fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
+      const file = await fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file
       if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now, request))
       if (pathname === '/spending.csv') {

@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
+import { promisify } from 'node:util'
+import { brotliCompress, constants, gzip } from 'node:zlib'
 import { Fault } from '../../base/fault.ts'
 import { bytesResponse, type Field, type IngressResponse } from '../../edge/semantics/message.ts'
 
@@ -53,23 +54,23 @@ export async function readPageFiles(page: 'dashboard' | 'resolver' = 'dashboard'
   return new Map(names.map((name, i) => [`/${name === 'index.html' ? '' : name}`, files[i]!]))
 }
 
-/** A higher quality would block the thread for longer, and save little. */
-const params = { [constants.BROTLI_PARAM_QUALITY]: 6 }
+/** The highest quality would take three times as long, and save 1 %. */
+const params = { [constants.BROTLI_PARAM_QUALITY]: 10 }
 const encodings = [
-  { name: 'br', compress: (bytes: Uint8Array) => brotliCompressSync(bytes, { params }) },
-  { name: 'gzip', compress: (bytes: Uint8Array) => gzipSync(bytes) },
+  { name: 'br', compress: (bytes: Uint8Array) => promisify(brotliCompress)(bytes, { params }) },
+  { name: 'gzip', compress: (bytes: Uint8Array) => promisify(gzip)(bytes) },
 ].map(encoding => ({
   ...encoding,
   accepted: new RegExp(String.raw`\b${encoding.name}\b(?!;\s*q=0(?![.\d]*[1-9]))`),
-  compressed: new WeakMap<Uint8Array, Uint8Array>(),
+  compressed: new WeakMap<Uint8Array, Promise<Uint8Array>>(),
 }))
 
 /** Returns undefined if there is no such file. */
-export function fileResponse(
+export async function fileResponse(
   files: PageFiles,
   path: string,
   acceptEncoding = '',
-): IngressResponse | undefined {
+): Promise<IngressResponse | undefined> {
   const bytes = files.get(path)
   if (bytes === undefined) return undefined
   const type = types[path.slice(1) || 'index.html']!
@@ -78,5 +79,5 @@ export function fileResponse(
   if (encoding === undefined) return bytesResponse(200, fields, bytes)
   const { name, compress, compressed } = encoding
   if (!compressed.has(bytes)) compressed.set(bytes, compress(bytes))
-  return bytesResponse(200, [...fields, ['Content-Encoding', name]], compressed.get(bytes)!)
+  return bytesResponse(200, [...fields, ['Content-Encoding', name]], await compressed.get(bytes)!)
 }

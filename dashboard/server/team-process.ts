@@ -42,7 +42,11 @@ export class TeamProcess {
     const { method, target, fields } = request
     if (method === 'GET' || method === 'HEAD') {
       this.#files ??= await readPageFiles()
-      const file = fileResponse(this.#files, target.split('?')[0]!, fieldValue(fields, 'accept-encoding'))
+      const file = await fileResponse(
+        this.#files,
+        target.split('?')[0]!,
+        fieldValue(fields, 'accept-encoding'),
+      )
       if (file !== undefined) return file
     }
     if (method === 'POST' && target === '/sign-in/text') this.#running ??= this.#start()
