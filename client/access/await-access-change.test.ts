@@ -7,11 +7,9 @@ import { useOwnEdge } from '../../base/io/own-edge.ts'
 import { createSteps, type ProgressEvent } from '../operations/progress.ts'
 import { confirmAtEdges } from './await-access-change.ts'
 
+const fail = () => Promise.reject(new Fault('chain/unreachable', 'no answer'))
 const silentChain = {
-  rpc: {
-    url: 'http://chain.test',
-    call: () => Promise.reject(new Fault('chain/unreachable', 'no answer')),
-  },
+  rpc: { url: 'http://chain.test', call: fail, request: fail },
   addresses: { contracts: { EdgeRegistry: {} } },
 }
 
