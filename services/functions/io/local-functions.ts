@@ -30,6 +30,7 @@ const secretsMs = 1000
 export async function openLocalFunctions(
   context: Pick<FunctionSources, 'settings' | 'meter' | 'log' | 'stack'> & {
     readonly onFunctionLog?: (line: LogLine) => void
+    readonly onNotes?: (notes: readonly string[]) => void
     /** Returns the version that is served. */
     readonly root: () => string
     readonly folder: string
@@ -44,6 +45,7 @@ export async function openLocalFunctions(
   const warnOnce = (what: string): void => {
     if (!warned.has(what)) log.warn({ what }, 'a file of secrets may be misread')
     warned.add(what)
+    context.onNotes?.([what])
   }
   const siteBytesMax = settings['functions.storeBytesMax']
   const file = { path: ':memory:', bytesMax: 2 * siteBytesMax, onBroken() {} }
