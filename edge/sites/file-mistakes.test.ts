@@ -27,6 +27,13 @@ const refused = [
   ['_headers', '/*\n  X-Frame-Options: DENY;', /:2: .*single word/],
   ['_headers', '/*\n  Content-Security-Policy: default-src ‘self’', /:2: .*typographic/],
   ['_redirects', '/drafts/*, /login, 302!', /:1: only spaces/],
+  [
+    '_headers',
+    '/app/*\n  Basic-Auth: ada:secret',
+    /:2: edges ignore Basic-Auth, so these pages would be public/,
+  ],
+  ['_redirects', '/admin/* 200! Role=admin', /:1: edges ignore Role/],
+  ['_redirects', '/admin/* /admin/:splat 200! Role=admin', /:1: edges ignore Role/],
   ['_redirects', '/admin; /404.html 404', /:1: only spaces/],
   ...[
     '/staff/* ',

@@ -37,6 +37,7 @@ export function findingText(file: string, { line, what }: LineError): string {
 }
 
 const otherComment = 'a comment begins with "#"'
+const staysPublic = 'so these pages would be public: remove the line, and use `inxt rule add SITE password`'
 
 /** Fields that keep a page from being framed, sniffed, indexed, stored in a cache or read by other sites. */
 const protections = [
@@ -57,7 +58,8 @@ function* inHeaders(text: string): Generator<Mistake> {
     const hasFields = end > i + 1
     const isMinor = !lines.slice(i, end).some(one => protects(one.text))
     const what = isPath ? pathMistake(text.replace(/^https?:\/\/[^/]*/i, '')) : fieldMistake(text)
-    if (isPath && /^\/\/|^\/\*.*\*\/$/.test(text) && (/\s/.test(text) || !hasFields))
+    if (/^basic-auth\s*:/i.test(text)) yield { line, what: `edges ignore Basic-Auth, ${staysPublic}` }
+    else if (isPath && /^\/\/|^\/\*.*\*\/$/.test(text) && (/\s/.test(text) || !hasFields))
       yield { line, what: `this line is read as a path: ${otherComment}`, isMinor: isMinor || !hasFields }
     else if (what !== undefined) yield { line, what: isPath ? `the path ${what}` : what, isMinor }
     else if (isPath && !hasFields)
@@ -100,7 +102,9 @@ function* inRedirects(text: string): Generator<Mistake> {
     const isRepair = from.slice(0, -1).replace(/\/$/, '') === to.replace(/\/$/, '')
     // Only a forced rule or an error status hides something, and it does so whatever its target is.
     const isExposing = /[,;]$/.test(from) && !isRepair && /\s(4\d\d|\d{3}!)(\s|$)/.test(whole)
-    if (from === '//') yield { line, what: `this line is read as a rule: ${otherComment}`, isMinor: true }
+    if (/\srole=/i.test(whole.replace(/\s#.*/, ''))) yield { line, what: `edges ignore Role, ${staysPublic}` }
+    else if (from === '//')
+      yield { line, what: `this line is read as a rule: ${otherComment}`, isMinor: true }
     else if (/[,;]$/.test(to) || (/[,;]$/.test(from) && !isRepair))
       yield {
         line,
