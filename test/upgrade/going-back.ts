@@ -6,6 +6,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { findNetwork } from '../../client/io/find-network.ts'
+import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { domainApi } from '../../services/domains/api/domains.ts'
 import { projectRoot as present, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { Servers, serverAt, suffix } from './servers.ts'
@@ -59,6 +62,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
 
   beginStage('a stopped edge of this release prevents nothing')
   await untilRemembered(true)
+  await untilZonesCompared(join(servers.folder, first))
   await servers.stopEdge(third)
   await ada(present, 'publish corp corp --yes --dry-run')
   await ada(present, 'network invite publisher --domain added.test')
@@ -92,5 +96,17 @@ function untilRemembered(isUpgraded: boolean): Promise<unknown> {
     return peerFeatures?.find(
       one => one.address === third && one.features?.includes('home-edge') === isUpgraded,
     )
+  })
+}
+
+/** Until then, the third edge may have later records than the others, and no zone can change without it. */
+async function untilZonesCompared(data: string): Promise<void> {
+  const edge = parseEdgeUrls((await findNetwork({ data })).rpc).find(({ address }) => address === first)!
+  const params = { domain: 'added.test' }
+  const { claims } = await callEdge(edge, edgeApi.domainClaims, { params })
+  const body = { owner: claims[0]!.owner, known: [] }
+  await until(`${first} has compared its zones with ${third}`, 60_000, async () => {
+    const { unheard } = await callEdge(edge, domainApi.read, { params, body })
+    return unheard?.length === 0 || undefined
   })
 }
