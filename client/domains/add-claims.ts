@@ -5,7 +5,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
-import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../registry-contract/io/deployment/confirm-contracts.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'

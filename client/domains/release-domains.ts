@@ -2,7 +2,7 @@
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
-import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../registry-contract/io/deployment/confirm-contracts.ts'
 import {
   inheritedClaimCall,
   requireDomain,

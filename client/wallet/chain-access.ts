@@ -11,7 +11,7 @@ import { followAgain } from '../../registry-contract/built-in/io/follow-edges.ts
 import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../registry-contract/io/deployment/confirm-contracts.ts'
 import { createRpcs, type Rpc, type RpcOptions } from '../../registry-contract/io/json-rpc.ts'
 import { createReader, type Reader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'

@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { amountText } from '../../base/text/token-amount.ts'
-import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../registry-contract/io/deployment/confirm-contracts.ts'
 import { type Purchase, purchaseOf, takeCall } from '../../registry-contract/io/wallet/token-sale.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'

@@ -24,7 +24,7 @@ import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
   createEdgeTransactions,

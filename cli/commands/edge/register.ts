@@ -20,7 +20,7 @@ import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
-import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
 import {
   createEdgeTransactions,
   type EdgeTransactionsOptions,

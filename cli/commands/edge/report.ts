@@ -6,7 +6,7 @@ import { readTextFile } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { edgeCalls, slashCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import { createViewCaller } from '../../../registry-contract/io/contract-call.ts'
-import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
 import { estimateCommit, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
 import {
   type Evidence,

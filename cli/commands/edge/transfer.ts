@@ -1,7 +1,7 @@
 // `inxt edge transfer`: offers an edge, with its stake, to another owner, who accepts it with `inxt edge register`.
 
 import { Fault } from '../../../base/fault.ts'
-import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
+import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
 import { createEdgeTransactions } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { offerCall } from '../../../registry-contract/io/wallet/edge-transfer.ts'
 import { type SpendingOptions, sendConfirmed } from '../../cost-confirmation.ts'

@@ -35,13 +35,8 @@ import { fundAccounts } from '../wallet/mint-tokens.ts'
 import { inxtOf } from '../wallet/pay-with-permit.ts'
 import { createWallet, type Wallet } from '../wallet/wallet.ts'
 import { type Anvil, devnetMnemonic, startAnvil } from './anvil.ts'
-import {
-  confirmContracts,
-  type DeployOptions,
-  deployContracts,
-  planDeployment,
-  runDeployment,
-} from './deploy-contracts.ts'
+import { confirmContracts } from './confirm-contracts.ts'
+import { type DeployOptions, deployContracts, planDeployment, runDeployment } from './deploy-contracts.ts'
 import { readAddresses } from './read-contract-addresses.ts'
 import { compiled } from './testing-chain.ts'
 

@@ -36,6 +36,7 @@ import type { Rpc } from '../json-rpc.ts'
 import { nonceOf } from '../wallet/contract-reader.ts'
 import type { GasPrice, Receipt, Wallet } from '../wallet/wallet.ts'
 import type { Artifacts } from './compile.ts'
+import { confirmContracts } from './confirm-contracts.ts'
 import { readAddresses } from './read-contract-addresses.ts'
 
 export interface DeployOptions {
@@ -73,33 +74,6 @@ export interface DeploymentPlan {
 }
 
 const unfinished = (file: string): string => `${file}.unfinished`
-
-/** Fault `chain/mismatch` if the endpoint is of another chain, or a contract is not at its address. */
-export async function confirmContracts(
-  rpc: Rpc,
-  addresses: Addresses,
-  names: readonly ContractName[] = contractNames,
-): Promise<void> {
-  const chain = createChain(rpc)
-  const chainId = await chain.chainId()
-  if (chainId !== addresses.chainId) {
-    throw new Fault(
-      'chain/mismatch',
-      `${rpc.host} is chain ${chainId}, the contracts are on ${addresses.chainId}.`,
-    )
-  }
-  await Promise.all(
-    names.map(async name => {
-      const created = addresses.contracts[name]
-      if (created === undefined) return
-      const { address, codeHash } = created
-      const found = await chain.codeHash(address)
-      if (found === codeHash) return
-      const what = found === undefined ? 'no code' : 'other code'
-      throw new Fault('chain/mismatch', `There is ${what} where ${name} was: ${address} on chain ${chainId}.`)
-    }),
-  )
-}
 
 interface Unfinished {
   readonly chainId: number
