@@ -69,7 +69,7 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
       `\n  With a city-level database, other regions of ${client} may get other edges. Try --client.`,
     )
   if (answer.namesFrom === 'records')
-    terminal.line('  This answer uses names from the P-Grid, with block headers signed by other edges.')
+    terminal.line('  This answer uses names from the P-Grid, with block headers that other edges attest.')
   terminal.line()
 }
 
