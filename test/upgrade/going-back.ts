@@ -62,7 +62,8 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
 
   beginStage('a stopped edge of this release prevents nothing')
   await untilRemembered(true)
-  await untilZonesCompared(join(servers.folder, first))
+  const { domains } = await ada(present, 'domain list')
+  await untilZonesCompared(join(servers.folder, first), domains[0].owner)
   await servers.stopEdge(third)
   await ada(present, 'publish corp corp --yes --dry-run')
   await ada(present, 'network invite publisher --domain added.test')
@@ -100,11 +101,10 @@ function untilRemembered(isUpgraded: boolean): Promise<unknown> {
 }
 
 /** Until then, the third edge may have later records than the others, and no zone can change without it. */
-async function untilZonesCompared(data: string): Promise<void> {
+async function untilZonesCompared(data: string, owner: string): Promise<void> {
   const edge = parseEdgeUrls((await findNetwork({ data })).rpc).find(({ address }) => address === first)!
   const params = { domain: 'added.test' }
-  const { claims } = await callEdge(edge, edgeApi.domainClaims, { params })
-  const body = { owner: claims[0]!.owner, known: [] }
+  const body = { owner, known: [] }
   await until(`${first} has compared its zones with ${third}`, 60_000, async () => {
     const { unheard } = await callEdge(edge, domainApi.read, { params, body })
     return unheard?.length === 0 || undefined
