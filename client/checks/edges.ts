@@ -34,6 +34,9 @@ export function startHint(address: string, isDevnet: boolean): string {
   )
 }
 
+export const portHint = ({ address, pid }: { address: string; pid: number }, port: string): string =>
+  (pid === 0 ? `Check that all firewalls of ${address} allow ${port}. ` : '') + startHint(address, pid !== 0)
+
 const restoreHint =
   'If no server is left, run `sudo inxt edge restore FILE` with a backup on a new one, ' +
   'or `sudo inxt edge restore --partner NAME`.'

@@ -21,14 +21,23 @@ export async function findForgottenServers(
     // A secondary has the SOA record of the edges, and may choose other addresses of the same set.
     return answers
       .filter(({ soa }) => own.length > 0 && own.every(one => one.soa !== soa))
-      .filter(({ addresses }) => (addresses.length > 0 ? !addresses.every(isCurrent) : given.length > 0))
-      .map(answer => ({ ...answer, host }))
+      .flatMap(({ server, addresses, ipv6 = [] }) =>
+        [
+          ...(addresses.length === 0 && given.length > 0
+            ? ['no address']
+            : addresses.filter(one => !isCurrent(one))),
+          ...ipv6.filter(address => own.every(one => one.ipv6?.includes(address) === false)),
+        ].map(address => ({ server, host, address })),
+      )
   })
   if (differing.length === 0) return []
   const known = helper === undefined ? [] : await edgesAndPartners(helper, zone)
-  return differing
-    .filter(({ server }) => !known.includes(server))
-    .map(({ server, host, addresses: [address = 'no address'] }) =>
+  const stale = differing.filter(
+    ({ server, address }) => !known.includes(server) && !(address.includes(':') && known.includes(address)),
+  )
+  return [...Map.groupBy(stale, ({ server, host }) => `${server} ${host}`).values()]
+    .map(([first]) => first!)
+    .map(({ server, host, address }) =>
       warning(
         'name servers',
         `the name server ${server} gives ${address} for ${host}, unlike the edges`,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FaultCode } from '../../base/fault.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
-import { answerOf } from '../smoke-test/request-page.ts'
-import { checkPages } from './visit-host.ts'
+import { answerOf, type PageAnswer } from '../smoke-test/request-page.ts'
+import { checkPages, receivedText } from './visit-host.ts'
 
 function hintsFor(...statuses: readonly number[]): string {
   const visits = statuses.map((status, i) => ({
@@ -36,4 +36,44 @@ test('lost files are not blamed on an origin', () => {
   }
   assert.match(hintFor('content/missing'), /^The edges lack files.*inxt rollback SITE/)
   assert.match(hintFor('function/unavailable'), /^Check the origin/)
+})
+
+const visitOf = (host: string, page: PageAnswer) => ({
+  host,
+  edge: { address: '192.0.2.1', httpPort: 80, httpsPort: 443, pid: 0 } as NetworkEdge,
+  page,
+})
+
+test('redirects between visited start pages must end', () => {
+  const states = (location: string) =>
+    checkPages(
+      [
+        visitOf('a.test', { status: 301, about: '', location }),
+        visitOf('www.a.test', { status: 301, about: '', location: 'https://a.test/' }),
+      ],
+      () => false,
+    ).map(({ state }) => state)
+  assert.deepEqual(states('https://www.a.test/'), ['failed', 'failed'])
+  for (const end of ['https://b.test/', 'https://www.a.test/en', 'https://www.a.test:81/', '/', 'http://['])
+    assert.deepEqual(states(end), ['ok', 'ok'])
+})
+
+test('an API and a password pass, and the tick names their status', () => {
+  const visits = [404, 200, 401].map(status => visitOf(`h${status}.test`, { status, about: '' }))
+  assert.ok(checkPages(visits, () => false).every(({ state }) => state === 'ok'))
+  assert.equal(
+    receivedText(visits),
+    'the start page of h200.test, status 401 for h401.test, status 404 for h404.test',
+  )
+})
+
+test('a closed port is named once for all hosts', () => {
+  const visits = ['a.test', 'b.test'].map(host => visitOf(host, { status: null, about: 'no answer' }))
+  const [result, ...others] = checkPages(visits, () => false)
+  assert.match(
+    result!.what,
+    /lists 192\.0\.2\.1, which does not answer at TCP port 443 for a\.test and b\.test/,
+  )
+  assert.match(result!.hint, /firewalls/)
+  assert.deepEqual(others, [])
 })

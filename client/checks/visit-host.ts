@@ -8,9 +8,9 @@ import { printableText } from '../../base/text/printable-text.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { originHint, outcomeText, type PageAnswer, requestPage, works } from '../smoke-test/request-page.ts'
 import { type CheckResult, ok, warning } from './check-result.ts'
-import { doctorHint, startHint } from './edges.ts'
+import { doctorHint, portHint, startHint } from './edges.ts'
 import { frontFaultText } from './front-fault.ts'
-import { unknown, visitorsFail } from './verdict.ts'
+import { listed, unknown, visitorsFail } from './verdict.ts'
 
 export interface Visit {
   readonly host: string
@@ -80,6 +80,13 @@ export async function visitAtAllPorts(host: string, edge: NetworkEdge): Promise<
   const hint = `Open TCP port ${httpPort} in all firewalls of ${address}. A web server there must forward it.`
   const what = `http://${host}/ ${outcomeText(page!)} at ${address}`
   return { ...visit, httpFault: warning('page', what, page!.status === null ? hint : siteHint) }
+}
+
+export async function isPortClosed(address: string, port: number): Promise<boolean> {
+  const opened = await shakeHands('', address, port)
+  if ('why' in opened) return !opened.isConnected
+  opened.destroy()
+  return false
 }
 
 /** Whether the edge shows a current certificate for the host, of any authority. */
@@ -164,9 +171,10 @@ export const hasLocalIssuer = ({ issuer }: Pick<Visit, 'issuer'>): boolean =>
  * unless the caller `needsPage`.
  */
 export function checkPages(visits: readonly Visit[], needsPage: (host: string) => boolean): CheckResult[] {
-  const groups = Map.groupBy(visits, ({ host, page, isStale }, i) =>
-    page?.status && !isStale ? `${host} ${page.status} ${page.about}` : i,
-  )
+  const groups = Map.groupBy(markLoops(visits), ({ host, edge, page, certificate, isStale }, i) => {
+    if (page?.status === null && !page.isLate && !certificate) return `${edge.address} ${page.about}`
+    return page?.status && !isStale ? `${host} ${page.status} ${page.about}` : i
+  })
   return [...groups.values()].flatMap(alike => {
     const { host } = alike[0]!
     const worksElsewhere = visits.some(one => one.host === host && one.page !== undefined && works(one.page))
@@ -174,8 +182,33 @@ export function checkPages(visits: readonly Visit[], needsPage: (host: string) =
   })
 }
 
+/** Follows redirects from one visited start page to the next, without another request. */
+function markLoops(visits: readonly Visit[]): Visit[] {
+  const nextOf = ({ host, edge, page }: Visit): Visit | undefined => {
+    const to = URL.parse(page?.location ?? '', `https://${host}/`)
+    if (!to || to.hostname === host || to.pathname + to.search !== '/') return undefined
+    const isAtEdge = ['', `${edge.httpPort}`, `${edge.httpsPort}`].includes(to.port)
+    return visits.find(one => isAtEdge && one.host === to.hostname)
+  }
+  return visits.map(visit => {
+    const passed = new Set<Visit>()
+    let next: Visit | undefined = visit
+    for (; next && !passed.has(next); next = nextOf(next)) passed.add(next)
+    return next ? { ...visit, page: { ...visit.page!, failure: 'redirect-loop' } } : visit
+  })
+}
+
+/** Says what the edges send, if `checkPages` finds no fault. */
+export function receivedText(visits: readonly Visit[]): string {
+  const answered = visits.filter(({ page }) => page?.status).sort((a, b) => a.page!.status! - b.page!.status!)
+  const kinds = Map.groupBy(answered, ({ page }) =>
+    page!.status! < 300 ? 'the start page of' : `status ${page!.status} for`,
+  )
+  return [...kinds].map(([kind, alike]) => `${kind} ${listed(alike.map(({ host }) => host))}`).join(', ')
+}
+
 function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: boolean): CheckResult[] {
-  const { host, edge, page, isStale } = alike[0]!
+  const { host, edge, page, certificate, isStale } = alike[0]!
   if (page === undefined) return []
   const name = 'page'
   const { status, isLate } = page
@@ -191,14 +224,16 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
     const hint = 'Its application may be starting. Run this command again.'
     return [unknown('readers', name, `${host} sends no page at ${address} within ${pageMs / 1000} s`, hint)]
   }
-  if (status === null)
-    return [
-      visitorsFail(
-        name,
-        `DNS lists ${address}, which does not answer (${about})`,
-        startHint(address, edge.pid !== 0),
-      ),
-    ]
+  if (status === null) {
+    const port = `TCP port ${edge.httpsPort || edge.httpPort}`
+    const hosts = listed(alike.map(visit => visit.host))
+    // After a handshake, the port is open.
+    const what = `DNS lists ${edge.address}, which does not answer${certificate ? '' : ` at ${port}`} for ${hosts}`
+    const hint = certificate ? startHint(edge.address, edge.pid !== 0) : portHint(edge, port)
+    return [visitorsFail(name, `${what} (${about})`, hint)]
+  }
+  if (page.isOffline && !needsPage)
+    return [warning(name, `the site of ${host} has no live version`, offlineHint)]
   if (page.isMaintenance)
     return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
   // An origin may ask for payment too, so this is no proof of an unpaid site.
@@ -211,12 +246,18 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
 
 const siteHint = 'Check the origin, function or application of the site. `inxt logs SITE` shows its errors.'
 
+const offlineHint = 'Visitors get status 404 until you publish the site.'
+
 /** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]
 
-function pageHint({ status, lacksFiles }: PageAnswer, address: string, worksElsewhere: boolean): string {
+function pageHint(
+  { status, lacksFiles, isOffline }: PageAnswer,
+  address: string,
+  worksElsewhere: boolean,
+): string {
   if (status === 402) return 'If the edge is not paid for the site, `inxt account show` tells its owner why.'
-  if (status === 404) return 'Does the site have an index.html?'
+  if (status === 404) return isOffline ? offlineHint : 'Does the site have an index.html?'
   if (status === 451)
     return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
   if (status !== null && status >= 500 && worksElsewhere)

@@ -22,7 +22,7 @@ import {
 import { DomainParent, isInParent, lostResult, nameServersMax, parentText } from './domain-parent.ts'
 import { glueAdvice, glueChanges, staleAddresses } from './glue.ts'
 import { affecting, asWarning, leavingUnknown, listed, summarise, unknown, visitorsFail } from './verdict.ts'
-import { checkPages, hasLocalIssuer } from './visit-host.ts'
+import { checkPages, hasLocalIssuer, receivedText } from './visit-host.ts'
 import type { NameServerAddress, Viewpoint } from './zone-path.ts'
 
 export interface VisitorPathOptions extends HostCheckOptions {
@@ -109,7 +109,7 @@ export class VisitorPath {
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: `no record forbids the certificates of ${subjects('CAA')}`,
       certificate: `valid for ${secured} at each edge; the first expires at ${expiry}`,
-      page: `${edgeCount} of ${edges.length} edges send the start page of ${subjects('page')}`,
+      page: `${edgeCount} of ${edges.length} edges send ${receivedText(visits)}`,
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
     return { checks, delegation: this.#delegation }

@@ -21,7 +21,7 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import { type CheckResult, notChecked, ok, warning } from './check-result.ts'
 import { findZoneAbove, type SuffixParent } from './delegation.ts'
 import { checkOldDs, checkSignatures } from './dnssec.ts'
-import { doctorHint, startHint } from './edges.ts'
+import { doctorHint, portHint } from './edges.ts'
 import { asWarning, visitorsFail } from './verdict.ts'
 
 /** The machine from which the checks are made. */
@@ -56,6 +56,7 @@ export interface HostAnswer {
   readonly soa: string
   readonly rcode: number
   readonly addresses: readonly string[]
+  readonly ipv6?: readonly string[] | undefined
 }
 
 export interface NameServerAddress {
@@ -162,7 +163,7 @@ export class ZonePath implements Disposable {
         edge === undefined
           ? otherServerHint(one.isSilent, recordsHint)
           : one.isSilent
-            ? startHint(one.address, edge.pid !== 0)
+            ? portHint(edge, `UDP port ${edge.dnsPort}`)
             : doctorHint(one.address)
       return warning('name servers', `the name server ${one.address} ${one.why}`, hint)
     })
@@ -238,17 +239,20 @@ export class ZonePath implements Disposable {
     if (!this.#overTcp.has(address))
       this.#overTcp.set(address, query(zone, types.SOA, true).catch(withoutFault))
     try {
-      const [soa, keys, cds, caa, ...found] = await Promise.all([
+      const [soa, keys, cds, caa, ipv6, ...found] = await Promise.all([
         query(zone, types.SOA),
         isSigned ? query(zone, types.DNSKEY) : undefined,
         isSigned ? query(zone, types.CDS).catch(withoutFault) : undefined,
         query(zone, types.CAA).catch(withoutFault),
+        Promise.all(hosts.map(host => query(host, types.AAAA).then(addressesIn, withoutFault))),
         ...hosts.map(host => query(host, types.A).catch(withoutFault)),
       ])
       if (rcodeOf(soa) !== rcodes.NOERROR || (soa.flags & flagBits.AA) === 0)
         return { address, isSilent: false, why: `does not serve ${zone} (${rcodeText(rcodeOf(soa))})` }
       const server = { server: address, soa: `${textsIn(soa, types.SOA)}` }
-      const answers = found.map(one => one && { ...server, rcode: rcodeOf(one), addresses: addressesIn(one) })
+      const answers = found.map(
+        (one, i) => one && { ...server, rcode: rcodeOf(one), addresses: addressesIn(one), ipv6: ipv6[i] },
+      )
       return {
         address,
         hasTcp: (await this.#overTcp.get(address)) !== undefined,
@@ -261,7 +265,7 @@ export class ZonePath implements Disposable {
       if (!isFault(error, 'net/unreachable')) throw error
       const { code = '' } = (error.cause ?? {}) as NodeJS.ErrnoException
       if (address.includes(':') && noRouteCodes.includes(code)) return undefined
-      return { address, isSilent: true, why: 'does not answer' }
+      return { address, isSilent: true, why: 'does not answer over UDP' }
     }
   }
 }

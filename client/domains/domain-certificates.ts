@@ -5,7 +5,7 @@ import { isPrivateNetwork } from '../../registry-contract/deployment/known-chain
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { impliedNames, isImpliedRecordRemoved } from '../../resolver/changes/implied-records.ts'
-import { usesLocalAuthority } from '../checks/visit-host.ts'
+import { isPortClosed, usesLocalAuthority } from '../checks/visit-host.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import type { DomainSession } from './domain-session.ts'
 import {
@@ -49,16 +49,18 @@ export async function certificatesBeforeMove(
   const chain = await session.chain()
   const isToAsk = certificates.length > 0 && isPrivateNetwork(chain.addresses)
   const edges = (isToAsk ? await listEdges(chain) : []).filter(({ httpsPort }) => httpsPort !== 0)
-  const local = await withLocalAuthority(edges)
+  const local = await addressesWhere(edges, usesLocalAuthority)
   if (local.length > 0) warn(localAuthorityNote(local, chain.addresses.suffix))
   if (local.length > 0 && local.length === edges.length) return { certificates: [], certificateWarnings: [] }
   return { certificates, certificateWarnings: await exposureOf(session) }
 }
 
-/** Returns the addresses of the edges that use a local certificate authority. */
-async function withLocalAuthority(edges: readonly RegisteredEdge[]): Promise<string[]> {
+async function addressesWhere(
+  edges: readonly RegisteredEdge[],
+  test: typeof isPortClosed,
+): Promise<string[]> {
   const asked = edges.map(async ({ addresses: [address = ''], httpsPort }) =>
-    (await usesLocalAuthority(address, httpsPort)) ? address : [],
+    (await test(address, httpsPort)) ? address : [],
   )
   return (await Promise.all(asked)).flat()
 }
@@ -80,10 +82,14 @@ export async function reportCertificates(
     servers.some(server => server.addresses.includes(addresses[0]!)),
   )
   const certificates = await checkCertificates(await certificatesOf(session), edges)
-  const local = await withLocalAuthority(
-    edges.filter(({ addresses }) => certificates.some(({ missingAt }) => missingAt.includes(addresses[0]!))),
+  const lacking = edges.filter(({ addresses }) =>
+    certificates.some(({ missingAt }) => missingAt.includes(addresses[0]!)),
   )
-  const { problems, notes } = judgeCertificates(certificates, edges, { suffix, isDelegated, local })
+  const [local, closed] = await Promise.all([
+    addressesWhere(lacking, usesLocalAuthority),
+    addressesWhere(lacking, isPortClosed),
+  ])
+  const { problems, notes } = judgeCertificates(certificates, edges, { suffix, isDelegated, local, closed })
   const hasAliases =
     certificates.length > 0 && local.length < edges.length && !isDelegated && suffix.includes('.')
   return { certificates, problems, notes: hasAliases ? [...notes, ...(await exposureOf(session))] : notes }

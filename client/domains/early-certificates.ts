@@ -108,13 +108,15 @@ interface Circumstances {
   readonly isDelegated: boolean
   /** Addresses of edges with a local certificate authority. */
   readonly local?: readonly string[]
+  /** Addresses of edges whose HTTPS port accepts no connection. */
+  readonly closed?: readonly string[]
 }
 
 /** Browsers refuse a host without a certificate, so that is a problem wherever the owner can still get it in time. */
 export function judgeCertificates(
   checked: readonly CheckedCertificate[],
   edges: readonly Pick<RegisteredEdge, 'addresses' | 'httpsPort'>[],
-  { suffix, isDelegated, local = [] }: Circumstances,
+  { suffix, isDelegated, local = [], closed = [] }: Circumstances,
 ): { problems: string[]; notes: string[] } {
   const isPossible = isDelegated || suffix.includes('.')
   const adviceFor = (record: string): string => {
@@ -124,11 +126,21 @@ export function judgeCertificates(
       : `a public authority issues it only after the move, because ${suffix} is not in the public DNS`
   }
   const missing = checked
-    .map(one => ({ ...one, missingAt: one.missingAt.filter(address => !local.includes(address)) }))
+    .map(one => ({
+      ...one,
+      missingAt: one.missingAt.filter(address => ![...local, ...closed].includes(address)),
+    }))
     .filter(({ missingAt }) => missingAt.length > 0)
     .map(
       ({ host, record, missingAt }) =>
         `${host} has no certificate at ${missingAt.join(', ')} yet: ${adviceFor(record)}`,
+    )
+  for (const {
+    addresses: [address],
+    httpsPort,
+  } of edges.filter(one => closed.includes(one.addresses[0]!)))
+    missing.push(
+      `the certificates at ${address} were not checked: TCP port ${httpsPort} is closed or behind a firewall`,
     )
   const plain = edges.filter(({ httpsPort }) => httpsPort === 0).map(({ addresses }) => addresses[0])
   const notes =

@@ -34,6 +34,8 @@ export interface PageAnswer {
   readonly isMaintenance?: true
   /** Set if status 502 comes from an edge that cannot get the files of the site. */
   readonly lacksFiles?: true
+  /** Set if status 404 comes from an edge, because the site has no live version. */
+  readonly isOffline?: true
   /** Whether the time limit has passed without a whole answer. */
   readonly isLate?: boolean
   readonly location?: string
@@ -145,6 +147,7 @@ export function answerOf({ failure, status, headers, body, error }: PageVisit, t
     about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),
     ...(failure && { failure }),
     ...(lacksFiles && { lacksFiles }),
+    ...(status === 404 && code === 'content/missing' && { isOffline: true }),
     ...(location !== undefined && status >= 300 && status < 400 && { location }),
   }
 }

@@ -87,13 +87,14 @@ function notKnown(host: string): IngressResponse {
 }
 
 function notPublished(host: string, label: string): IngressResponse {
-  return errorPage({
+  const page = {
     status: 404,
     title: 'This site is offline',
     what: `The request was for ${host}.`,
     meaning: 'Its owner has taken it offline, or has not published it yet.',
     hint: `If you own it: inxt publish <folder> ${label}`,
-  })
+  }
+  return errorPage(page, [['X-Inxt-Error', 'content/missing']])
 }
 
 function notPaid(host: string, label: string, cause: string | undefined): IngressResponse {

@@ -44,8 +44,8 @@ describe("doctor takes a visitor's way", { skip }, () => {
     assert.match(stdout, expected)
     assert.equal(code, exitCode)
   }
-  async function closePort(port: number): Promise<AsyncDisposable> {
-    const rule = `type filter hook input priority 0; ip daddr ${edge} tcp dport ${port} drop;`
+  async function closePort(port: number, protocol = 'tcp'): Promise<AsyncDisposable> {
+    const rule = `type filter hook input priority 0; ip daddr ${edge} ${protocol} dport ${port} drop;`
     await lab.type(`nft 'add table inet provider; add chain inet provider input { ${rule} }'`)
     return { [Symbol.asyncDispose]: async () => void (await lab.type('nft delete table inet provider')) }
   }
@@ -111,10 +111,26 @@ describe("doctor takes a visitor's way", { skip }, () => {
     await domainCheckSays(/note +http:\/\/shop.added.com\/ does not answer/, 0)
   })
 
+  test('port 443 is blocked', async () => {
+    await using _ = await closePort(443)
+    assert.match(remarksIn(await doctor('added.com')), /failed: .* at TCP port 443 for .*added.com/)
+    const { stdout } = await lab.try('inxt domain check claimed.com')
+    assert.equal(stdout.match(/DNS lists/g)?.length, 1, stdout)
+    assert.match(stdout, /certificates at \S+ were not checked/)
+    assert.doesNotMatch(stdout, /has no certificate/)
+  })
+
+  test('DNS over UDP is blocked', async () => {
+    await using _ = await closePort(53, 'udp')
+    const { checks } = await doctor('app')
+    assert.ok(checks.some(({ what, hint }) => /over UDP/.test(what) && /firewalls .* UDP port 53/.test(hint)))
+  })
+
   test('a forgotten name server gives the old address', async t => {
     const soa = '$TTL 60\n@ SOA ns hostmaster 1 3600 600 86400 60'
     const records = `${soa}\n@ NS old.com.\n@ A ${oldServer}\n* A ${oldServer}\n`
-    const file = await lab.namespace.file('old.zone', records)
+    const partly = `${records}www A ${edge}\nwww AAAA 2001:db8::1\n`
+    const file = await lab.namespace.file('old.zone', partly)
     await startNsd(lab.namespace, 'old', [oldServer], new Map(zones.map(zone => [zone, file])))
     t.after(() => lab.setParent(delegations))
     await lab.answered(oldServer, '+short added.com A', /^50/)
@@ -122,6 +138,8 @@ describe("doctor takes a visitor's way", { skip }, () => {
       await lab.setParent(`${delegations}old A ${oldServer}\n${zones[i]}. NS old\n`)
       assert.match(remarksIn(await doctor(name)), RegExp(`warning: .* gives ${oldServer} for ${host}`))
     }
+    await lab.setParent(`${delegations}old A ${oldServer}\nclaimed NS old\n`)
+    assert.match(remarksIn(await doctor('www.claimed.com')), /gives 2001:db8::1 for www.claimed.com/)
   })
 
   test('a CAA record forbids the certificates', async t => {
@@ -130,10 +148,35 @@ describe("doctor takes a visitor's way", { skip }, () => {
     await eachKindSays(() => 'warning: the CAA records of com ')
   })
 
+  test('two hosts redirect to each other', async () => {
+    const hosts = ['claimed.com', 'www.claimed.com']
+    const redirect = (from: number) =>
+      lab.type(
+        `inxt rule add app redirect https://${hosts[1 - from]} --host ${hosts[from]} --keep-path --yes`,
+      )
+    const says = (text: RegExp) =>
+      until(`${text}`, 20_000, async () =>
+        (await doctor('claimed.com')).checks.find(({ what }) => text.test(what)),
+      )
+    const first = await redirect(1)
+    assert.equal((await says(/start page of claimed.com, status 30\d for www.claimed.com/)).state, 'ok')
+    const second = await redirect(0)
+    assert.equal((await says(/^claimed.com redirects in a loop/)).state, 'failed')
+    for (const [remove] of (second + first).matchAll(/inxt rule remove \S+ \S+/g))
+      await lab.type(`${remove} --yes`)
+  })
+
   test('the origin is down', async () => {
     await stopOrigin()
     await eachKindSays(host => `failed: ${host} has status 50\\d`)
     await domainCheckSays(/shop.added.com has status 50\d/)
+  })
+
+  test('the site is offline', async () => {
+    await lab.type('inxt unpublish app --yes')
+    const isSaid = async () =>
+      /warning: the site of claimed.com has no live/.test(remarksIn(await doctor('claimed.com')))
+    await until('the warning', 20_000, async () => (await isSaid()) || undefined)
   })
 
   test("the command for the iptables rules of Oracle's images opens the ports", async t => {
