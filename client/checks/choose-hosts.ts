@@ -29,6 +29,8 @@ export interface ChosenDomain {
     readonly site: string | undefined
     /** The hosts that show a site, if the records were read. */
     readonly hosts?: readonly Target[] | undefined
+    /** The hosts that would show the site of the claim, if it had a live version. */
+    readonly offlineHosts?: readonly string[]
   })[]
 }
 
@@ -138,15 +140,16 @@ export async function claimWithHosts(
   sets: readonly RecordSet[] | undefined,
 ): Promise<ChosenDomain['claims'][number]> {
   const [site] = await publishedAmong(chain, label === undefined ? [] : [label])
-  const hosts = [...sitesByName(claim.name, sets ?? [])]
+  const all = [...sitesByName(claim.name, sets ?? [])]
     // The owner may have removed the `www` that the claim implies.
     .map(([name, shown]) => ({
       host: hostOf(name, claim.name),
       site: shown ?? site,
       isGuess: !shown && name !== '@',
     }))
-    .filter(target => target.site !== undefined && !target.host.startsWith('*'))
-  return { ...claim, site, hosts: sets && hosts }
+    .filter(({ host }) => !host.startsWith('*'))
+  const offlineHosts = all.flatMap(one => (label !== undefined && one.site === undefined ? one.host : []))
+  return { ...claim, site, hosts: sets && all.filter(one => one.site !== undefined), offlineHosts }
 }
 
 async function readSets(chain: OpenChain, { claim, label }: Claimed): Promise<readonly RecordSet[]> {

@@ -67,6 +67,15 @@ test('an API and a password pass, and the tick names their status', () => {
   )
 })
 
+test("the edge's own 404 for a site without a version is a warning", () => {
+  const headers = { 'x-inxt-error': 'content/missing' }
+  const page = answerOf({ failure: undefined, status: 404, headers, body: Buffer.alloc(0) })
+  assert.equal(
+    checkPages([visitOf('a.test', page)], () => false)[0]!.what,
+    'the site of a.test has no live version',
+  )
+})
+
 test('a closed port is named once for all hosts', () => {
   const visits = ['a.test', 'b.test'].map(host => visitOf(host, { status: null, about: 'no answer' }))
   const [result, ...others] = checkPages(visits, () => false)

@@ -232,8 +232,7 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
     const hint = certificate ? startHint(edge.address, edge.pid !== 0) : portHint(edge, port)
     return [visitorsFail(name, `${what} (${about})`, hint)]
   }
-  if (page.isOffline && !needsPage)
-    return [warning(name, `the site of ${host} has no live version`, offlineHint)]
+  if (page.isOffline && !needsPage) return [offlineResult(host)]
   if (page.isMaintenance)
     return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
   // An origin may ask for payment too, so this is no proof of an unpaid site.
@@ -246,7 +245,10 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
 
 const siteHint = 'Check the origin, function or application of the site. `inxt logs SITE` shows its errors.'
 
-const offlineHint = 'Visitors get status 404 until you publish the site.'
+const offlineHint = 'Visitors get no page until you publish the site.'
+
+export const offlineResult = (host: string): CheckResult =>
+  warning('page', `the site of ${host} has no live version`, offlineHint)
 
 /** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]

@@ -174,9 +174,12 @@ describe("doctor takes a visitor's way", { skip }, () => {
 
   test('the site is offline', async () => {
     await lab.type('inxt unpublish app --yes')
-    const isSaid = async () =>
-      /warning: the site of claimed.com has no live/.test(remarksIn(await doctor('claimed.com')))
-    await until('the warning', 20_000, async () => (await isSaid()) || undefined)
+    assert.match(
+      remarksIn(await doctor('claimed.com')),
+      /warning: the site of claimed.com has no live version/,
+    )
+    const isSaid = async () => remarksIn(await doctor('added.com')).includes('shop.added.com')
+    await until('a remark on the SITE record', 20_000, async () => (await isSaid()) || undefined)
   })
 
   test("the command for the iptables rules of Oracle's images opens the ports", async t => {
