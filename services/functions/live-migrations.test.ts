@@ -189,6 +189,25 @@ test('an import ends an unfinished deployment, and so does a day', async () => {
   assert.equal(await late.visit('bad'), 1)
 })
 
+test('a restore in the second of a deployment ends it, and one in the second before does not', async () => {
+  for (const [pauseMs, orderCount] of [
+    [0, 1],
+    [1000, 0],
+  ] as const) {
+    const shop = await Shop.withOneOrder()
+    const secondAt = 1000 * Math.ceil(date / 1000)
+    date = secondAt + 500
+    await runOperation(access, shop.name, 'delete', {})
+    const { points } = await runOperation(access, shop.name, 'points', {})
+    const point = points.findLast(({ database }) => database === shop.name)!.id
+    await runOperation(access, shop.name, 'restore', { point })
+    shop.pointTo('bad')
+    const change = { ...(await shop.lastChangeOf()), at: secondAt + pauseMs }
+    shop.lastChangeOf = async () => change
+    assert.equal(await shop.visit('bad'), orderCount)
+  }
+})
+
 test('a deleted database gets the schema again, and one that a restore has emptied does not', async () => {
   const shop = await Shop.withOneOrder()
   await runOperation(access, shop.name, 'delete', {})

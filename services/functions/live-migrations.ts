@@ -78,7 +78,8 @@ export class LiveMigrations {
     const previous = change.previousRoot
     if (previous !== undefined && (await this.#contains({ label, root: previous }, database, pending)))
       return false
-    // The points are read last, so that a restore during the other lookups counts.
+    // The points are read last, so that a restore during the other lookups counts. So does one in the second of the
+    // change, because a block's time does not tell which came first.
     const isUndone = (await this.#pointsOf(version, database)).some(point =>
       point.reason === 'migration'
         ? pending.some(name => listsName(point, name))

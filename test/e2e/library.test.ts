@@ -280,6 +280,7 @@ describe('the library', () => {
     await addMigration(3)
     const bad = await inxt.publish(at('ledger'), name, { network, skipTrial: true })
     await inxt.restoreDatabase({ ...request, point: 'last', ask })
+    const restoredAtS = Math.floor(Date.now() / 1000)
     assert.equal(await visit(), '2')
     await inxt.rollback(request)
     assert.equal(await visit(new URL(bad.versionUrls[0]!).hostname), '2')
@@ -298,6 +299,8 @@ describe('the library', () => {
     await addMigration(5)
     const { cid } = await inxt.publishPreview(at('ledger'), name, { network })
     assert.equal(await stored(), 20)
+    // Blocks are dated in whole seconds, and a restore in the second of a deployment counts as the later one.
+    await eventually('the second of the restore has passed', () => Date.now() >= 1000 * (restoredAtS + 1))
     await team.json('ada', `name set ${name} --content ${cid}`)
     await eventually('the edge has finished the deployment', async () => (await stored()) === 100)
   })
