@@ -12,6 +12,8 @@ const label = v.pipe(v.string(), v.regex(/^[a-z0-9_-]{1,63}$/))
 const copy = v.object({ root, site: about(v.optional(label), 'A site to which the version belongs.') })
 export type Copy = Infer<typeof copy>
 
+const withKey = { caller: 'anybody', needsKey: true, rate: { perS: 2, burst: 20 } } as const
+
 export const peerApi = defineRoutes({
   blocks: {
     method: 'POST',
@@ -27,9 +29,7 @@ export const peerApi = defineRoutes({
     method: 'GET',
     path: '/inxt/copies',
     summary: 'Lists the live and kept versions, previews and zones that the edge stores completely.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 2, burst: 20 },
+    ...withKey,
     response: v.object({ copies: v.array(copy) }),
   },
   storeCopies: {
@@ -37,9 +37,7 @@ export const peerApi = defineRoutes({
     path: '/inxt/copies',
     summary:
       'Asks the edge to store versions, as it does for their visitors: if a name refers to them, and there is space.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 2, burst: 20 },
+    ...withKey,
     bytesMax: 64 * 1024,
     body: v.object({ roots: v.pipe(v.array(root), v.maxLength(listedMax)) }),
     response: v.object({}),
@@ -48,18 +46,14 @@ export const peerApi = defineRoutes({
     method: 'GET',
     path: '/inxt/copies/values',
     summary: 'Lists some sites whose secrets or stored values the edge has not yet given to another one.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 2, burst: 20 },
+    ...withKey,
     response: v.object({ sites: v.pipe(v.array(label), v.maxLength(listedMax)) }),
   },
   unsharedZones: {
     method: 'GET',
     path: '/inxt/copies/zones',
     summary: 'Lists some domains of a private network whose records or keys no other edge has.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 2, burst: 20 },
+    ...withKey,
     response: v.object({ count: v.number(), domains: v.pipe(v.array(v.string()), v.maxLength(listedMax)) }),
   },
   supply: {

@@ -30,14 +30,14 @@ const preparedHost = v.object({
 
 export type PreparedHost = Infer<typeof preparedHost>
 
+const withKey = { caller: 'anybody', needsKey: true, rate: { perS: 20, burst: 100 } } as const
+
 export const domainApi = defineRoutes({
   read: {
     method: 'POST',
     path: '/inxt/domains/<domain>/read',
     summary: 'Returns the signed changes that make up the zone of a domain.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 20, burst: 100 },
+    ...withKey,
     bytesMax: 3 * changeBytesMax,
     body: v.object({
       owner,
@@ -62,9 +62,7 @@ export const domainApi = defineRoutes({
     method: 'POST',
     path: '/inxt/domains/<domain>/excerpt',
     summary: 'Returns what a change of some names needs to know of a zone, without signatures.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 20, burst: 100 },
+    ...withKey,
     bytesMax: 16 * 1024,
     body: v.object({
       owner,
@@ -92,9 +90,7 @@ export const domainApi = defineRoutes({
     method: 'POST',
     path: '/inxt/domains/<domain>/proof',
     summary: 'Returns the signed changes that decide some record sets, and the newest change.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 20, burst: 100 },
+    ...withKey,
     bytesMax: 32 * 1024,
     body: v.object({
       owner,
@@ -106,9 +102,7 @@ export const domainApi = defineRoutes({
     method: 'POST',
     path: '/inxt/domains/<domain>/changes',
     summary: 'Stores changes that the owner of a domain or one of its keys signed.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 20, burst: 100 },
+    ...withKey,
     bytesMax: 3 * changeBytesMax,
     body: v.object({
       owner,
@@ -129,9 +123,7 @@ export const domainApi = defineRoutes({
     method: 'POST',
     path: '/inxt/domains/<domain>/prepare',
     summary: 'Orders certificates for the hosts that a change would move from another server to a site.',
-    caller: 'anybody',
-    needsKey: true,
-    rate: { perS: 20, burst: 100 },
+    ...withKey,
     bytesMax: 3 * changeBytesMax,
     body: v.object({
       owner,

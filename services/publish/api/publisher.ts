@@ -27,14 +27,15 @@ export type TriedPage = Infer<typeof triedPage>
 
 const degrees = (max: number) => v.pipe(v.number(), v.minValue(-max), v.maxValue(max))
 
+const forPublishers = { caller: 'publisher', action: 'publish', refusal: 'publish/refused' } as const
+const forUploaders = { ...forPublishers, action: 'publish-previews' } as const
+
 export const publisherApi = defineRoutes({
   missing: {
     method: 'POST',
     path: '/inxt/uploads/missing',
     summary: 'Returns the blocks that the edge lacks, and keeps the other ones for the granted version.',
-    caller: 'publisher',
-    action: 'publish-previews',
-    refusal: 'publish/refused',
+    ...forUploaders,
     bytesMax: 512 * 1024,
     body: v.object({ cids: v.pipe(v.array(v.string()), v.maxLength(askedCidsMax)) }),
     response: v.object({ missing: v.array(v.string()) }),
@@ -43,9 +44,7 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/blocks',
     summary: 'Stores blocks of the granted version.',
-    caller: 'publisher',
-    action: 'publish-previews',
-    refusal: 'publish/refused',
+    ...forUploaders,
     bytesMax: uploadBytesMax + lastBlockBytes,
     body: 'application/vnd.ipld.car',
     query: v.object({
@@ -61,9 +60,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/complete',
     summary:
       'Responds when the edge stores all of the granted version, and asks other edges to store it too.',
-    caller: 'publisher',
-    action: 'publish-previews',
-    refusal: 'publish/refused',
+    ...forUploaders,
     bytesMax: 1024,
     response: v.object({ complete: v.literal(true) }),
   },
@@ -71,9 +68,7 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/hold',
     summary: 'Starts to fetch the granted version. The edge that received the upload passes the grant on.',
-    caller: 'publisher',
-    action: 'publish-previews',
-    refusal: 'publish/refused',
+    ...forUploaders,
     bytesMax: 1024,
     response: v.object({ taken: v.literal(true) }),
   },
@@ -81,9 +76,7 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/preview',
     summary: 'Serves the granted version under its CID for a while, before a name points to it.',
-    caller: 'publisher',
-    action: 'publish',
-    refusal: 'publish/refused',
+    ...forPublishers,
     bytesMax: 1024,
     response: v.object({ expiresAt: wholeNumber }),
   },
@@ -91,9 +84,7 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/key',
     summary: 'Delivers the key of the private files of a version, sealed for this edge.',
-    caller: 'publisher',
-    action: 'publish-previews',
-    refusal: 'publish/refused',
+    ...forUploaders,
     bytesMax: 1024,
     body: 'application/octet-stream',
     response: v.object({}),
@@ -102,9 +93,7 @@ export const publisherApi = defineRoutes({
     method: 'GET',
     path: '/inxt/uploads/key/<id>',
     summary: 'Reports whether the edges of the granted name store the key with this id.',
-    caller: 'publisher',
-    action: 'publish-previews',
-    refusal: 'publish/refused',
+    ...forUploaders,
     response: v.object({ isStored: v.boolean() }),
   },
   tryVersion: {
@@ -113,9 +102,7 @@ export const publisherApi = defineRoutes({
     summary:
       'Requests the start pages of the live version and of this one, for commands up to release 0.5.0. ' +
       'The root of the grant is `trial` and the CID.',
-    caller: 'publisher',
-    action: 'publish',
-    refusal: 'publish/refused',
+    ...forPublishers,
     bytesMax: 1024,
     response: v.object({
       tried: triedPage,
@@ -134,9 +121,7 @@ export const publisherApi = defineRoutes({
       'Requests a page of this version or of the live one. Only the start page and the paths in `_smoke-test` ' +
       'pass access rules; any other page behind one has status 403. ' +
       'The grant must be for a smoke test, and must name its holder.',
-    caller: 'publisher',
-    action: 'publish',
-    refusal: 'publish/refused',
+    ...forPublishers,
     bytesMax: 1024,
     body: v.object({ version: v.picklist(['live', 'new']), host: pageHost, path: pagePath }),
     response: v.object({
@@ -150,9 +135,7 @@ export const publisherApi = defineRoutes({
     summary:
       'Applies the migrations of a version to the live databases. ' +
       'The grant must be for a smoke test, and must name its holder.',
-    caller: 'publisher',
-    action: 'publish',
-    refusal: 'publish/refused',
+    ...forPublishers,
     bytesMax: 1024,
     response: v.object({
       missingMigrations: v.array(missingMigrations),
