@@ -90,8 +90,6 @@ export class PeerChannel {
   readonly #options: PeerChannelOptions
   readonly #services = new Map<string, ChannelService>()
   readonly #dials = createSingleFlight<Connection>()
-  /** Connections to edges without the channel. An upgraded edge restarts, and so gets a new connection. */
-  readonly #earlier = new WeakSet<Connection>()
   readonly #broken = new WeakSet<Connection>()
   readonly #warmed = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)
@@ -138,7 +136,6 @@ export class PeerChannel {
   ): Promise<ChannelStream> {
     const connection = await this.#connectionTo(peer, signal)
     const host = hostOf(connection)
-    if (this.#earlier.has(connection)) throw new EarlierEdgeFault(host)
     let stream: ChannelStream | undefined
     const abort = (): void => void stream?.destroy(signal.reason)
     const stopTimer = (): void => signal.removeEventListener('abort', abort)
@@ -183,10 +180,7 @@ export class PeerChannel {
 
   #skipReply(received: Buffer, connection: Connection): Buffer | undefined {
     const found = replyIn(received)
-    if (found === 'no channel') {
-      this.#earlier.add(connection)
-      throw new EarlierEdgeFault(hostOf(connection))
-    }
+    if (found === 'no channel') throw new EarlierEdgeFault(hostOf(connection))
     if (found?.[0].isError) throw refusalIn(found[0], hostOf(connection))
     return found?.[1]
   }

@@ -45,10 +45,9 @@ export interface ComparisonParts {
   readonly isPrivate: boolean
 }
 
-/** Edges of release 0.6.0 leave out `check` for the start page. */
 const questionSchema = v.object({
   label: v.string(),
-  check: v.optional(pathCheckSchema),
+  check: pathCheckSchema,
   root: v.optional(v.string()),
 })
 const answerSchema = v.object({
@@ -135,9 +134,7 @@ function openQuestions(
   const byEdge = new RateLimiter(questionLimits.byEdge)
   const bySite = new RateLimiter(questionLimits.bySite)
   const outcomeFor = async (question: Infer<typeof questionSchema>, from: PeerId): Promise<CheckOutcome> => {
-    const { label, root = rootOf(label) } = question
-    const host = `${label}.${context.settings['edge.suffix']}`
-    const { check = { label, host, target: '/', kind: 'page' } } = question
+    const { label, check, root = rootOf(label) } = question
     const isRegistered = network.registered().some(({ peer }) => peer === from)
     // Results for different versions of the site cannot be compared.
     if (!isRegistered || root !== rootOf(check.label)) return 'unclear'
