@@ -341,3 +341,7 @@ export function withoutFillers(text: string): string {
 export function isStandardMeaning(text: string): boolean {
   return [...Object.values(faultCodes), ...Object.values(responseTexts)].some(([meaning]) => meaning === text)
 }
+
+export function malformed(what: string): never {
+  throw new Fault('bytes/malformed', what)
+}

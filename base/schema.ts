@@ -40,6 +40,9 @@ export function knownWord<const Word extends string>(words: readonly Word[], fal
   return v.pipe(v.string(), v.fallback(v.picklist(words), fallback))
 }
 
+export const listUpTo = <S extends Schema>(item: S, lengthMax: number) =>
+  v.pipe(v.array(item), v.maxLength(lengthMax))
+
 /** An object with any number of keys. `v.record` would silently drop the keys "constructor" and "prototype". */
 export function recordOf<Value>(
   key: v.GenericSchema<string>,

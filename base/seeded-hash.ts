@@ -24,7 +24,8 @@ function mix(hash: number, character: number): number {
   return product ^ (product >>> 15)
 }
 
-function finalize(mixed: number): number {
+/** Lets every bit of the input reach every bit of the output. */
+export function finalize(mixed: number): number {
   let hash = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return hash ^ (hash >>> 16)

@@ -12,7 +12,7 @@ import { createYield } from '../base/io/yield.ts'
 import { RateLimiter } from '../base/limits/rate-limiter.ts'
 import { type Random, sample } from '../base/random.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
-import type { Infer } from '../base/schema.ts'
+import { type Infer, listUpTo } from '../base/schema.ts'
 import type { EdgeEntry } from '../registry-contract/names/registry-state.ts'
 import {
   bucketCount,
@@ -43,31 +43,29 @@ export interface SharedStatements<S> extends Statements<S> {
 const batchMax = 64
 const batchBytesMax = batchMax * statementBytesMax
 const bucketsListed = 16
-const upTo = <S extends v.GenericSchema>(item: S, countMax: number) =>
-  v.pipe(v.array(item), v.maxLength(countMax))
 const id = v.pipe(v.string(), v.regex(/^[0-9a-f]{24}$/))
 const word = v.pipe(v.string(), v.maxLength(255))
-const rows = upTo(v.tuple([word, word, v.unknown()]), batchMax)
+const rows = listUpTo(v.tuple([word, word, v.unknown()]), batchMax)
 const bucket = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(bucketCount - 1))
 
 export const statementMessages = {
   request: v.variant('ask', [
     v.object({ ask: v.literal('take'), rows }),
     v.object({ ask: v.literal('compare'), digest: id }),
-    v.object({ ask: v.literal('list'), buckets: upTo(bucket, bucketsListed) }),
-    v.object({ ask: v.literal('give'), ids: upTo(id, batchMax) }),
+    v.object({ ask: v.literal('list'), buckets: listUpTo(bucket, bucketsListed) }),
+    v.object({ ask: v.literal('give'), ids: listUpTo(id, batchMax) }),
     v.object({ ask: v.literal('name'), kind: word, label: word }),
   ]),
   response: v.object({
-    digests: v.optional(upTo(id, bucketCount)),
+    digests: v.optional(listUpTo(id, bucketCount)),
     ids: v.optional(v.array(id)),
     rows: v.optional(rows),
     /** Kinds of which the edge may have lost statements. */
-    damaged: v.optional(upTo(word, batchMax)),
+    damaged: v.optional(listUpTo(word, batchMax)),
     /** Kinds of which the edge knows that it has all statements. */
-    current: v.optional(upTo(word, batchMax)),
+    current: v.optional(listUpTo(word, batchMax)),
     /** Requested statements that did not fit into this response. */
-    leftOut: v.optional(upTo(id, batchMax)),
+    leftOut: v.optional(listUpTo(id, batchMax)),
     /** Whether the edge has yet to open some kinds of statement. */
     isStarting: v.optional(v.boolean()),
   }),

@@ -17,6 +17,7 @@ import {
   type Transport,
 } from '../../resolver/authoritative/read-query.ts'
 import { headerBytes } from '../../resolver/wire/header.ts'
+import { foldOctet } from '../../resolver/wire/name.ts'
 import { Reader } from '../../resolver/wire/reader.ts'
 
 /** With a single slot for each hash, one question in ten would never count as repeated. */
@@ -113,15 +114,10 @@ export class QuestionCache<T extends CachedBody> {
   }
 }
 
-/** Converts A–Z to lower case. Length octets are below 'A'. */
-function folded(octet: number): number {
-  return octet >= 0x41 && octet <= 0x5a ? octet | 0x20 : octet
-}
-
 function hashOf(packet: Uint8Array, end: number, dnssecOk: boolean): number {
   const nameEnd = end - 4
   let hash = dnssecOk ? 0x811c9dc4 : 0x811c9dc5
-  for (let at = headerBytes; at < nameEnd; at++) hash = Math.imul(hash ^ folded(packet[at]!), 0x01000193)
+  for (let at = headerBytes; at < nameEnd; at++) hash = Math.imul(hash ^ foldOctet(packet[at]!), 0x01000193)
   for (let at = nameEnd; at < end; at++) hash = Math.imul(hash ^ packet[at]!, 0x01000193)
   return hash
 }
@@ -134,7 +130,7 @@ function sameQuestion(body: Uint8Array, packet: Uint8Array, end: number): boolea
   const nameEnd = end - 4
   if (body.length < end) return false
   for (let at = headerBytes; at < nameEnd; at++) {
-    if (folded(body[at]!) !== folded(packet[at]!)) return false
+    if (foldOctet(body[at]!) !== foldOctet(packet[at]!)) return false
   }
   for (let at = nameEnd; at < end; at++) if (body[at] !== packet[at]) return false
   return true

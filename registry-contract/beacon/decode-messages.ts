@@ -82,7 +82,7 @@ export interface Bootstrap extends Sealed {
   readonly gindices: (typeof gindicesOf)[Era]
 }
 
-function invalid(what: string): never {
+export function invalid(what: string): never {
   throw new Fault('proof/invalid', `Beacon: ${what}`)
 }
 

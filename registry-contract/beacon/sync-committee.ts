@@ -7,18 +7,13 @@
 // specifications, altair/beacon-chain, "Sync committees".
 
 import { fastAggregateVerify, PublicKey, Signature } from '@chainsafe/blst'
-import { Fault } from '../../base/fault.ts'
-import type { SyncAggregate, SyncCommittee } from './decode-messages.ts'
+import { invalid, type SyncAggregate, type SyncCommittee } from './decode-messages.ts'
 
 export interface Committee {
   /** Identifies the committee. */
   readonly root: Uint8Array
   /** Returns the number of members that signed the 32 bytes. Throws `proof/invalid` if the signature is invalid. */
   signers(aggregate: SyncAggregate, message: Uint8Array): number
-}
-
-function invalid(what: string): never {
-  throw new Fault('proof/invalid', `Beacon: ${what}`)
 }
 
 /** Fault `proof/invalid` if a key is not a point of the curve. */

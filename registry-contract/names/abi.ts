@@ -9,7 +9,7 @@
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { concatBytes, fromHex, fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
-import { assert, Fault } from '../../base/fault.ts'
+import { assert, malformed } from '../../base/fault.ts'
 
 /**
  * Hexadecimal text with 0x for bytes and addresses (lower case), a number for an integer of up to 64 bits, a bigint
@@ -89,12 +89,8 @@ export function formOf(type: string): Form {
   }
 }
 
-function malformed(what: string): never {
-  throw new Fault('bytes/malformed', what)
-}
-
 /** The value of `0` to `9` and `a` to `f`; meaningless for other characters. */
-function nibble(code: number): number {
+export function nibble(code: number): number {
   return code < 58 ? code - 48 : code - 87
 }
 

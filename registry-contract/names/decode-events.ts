@@ -6,7 +6,7 @@
 // recovered from them, so that one invalid value does not look like a missing log.
 
 import { toHex } from '../../base/bytes.ts'
-import { assert, Fault, unlessFault } from '../../base/fault.ts'
+import { assert, malformed, unlessFault } from '../../base/fault.ts'
 import {
   decodeTuple,
   decodeWord,
@@ -156,10 +156,6 @@ const plans = new Map(
   ]),
 )
 const allPlans = [...plans.values()].flatMap(one => [...one.values()])
-
-function malformed(what: string): never {
-  throw new Fault('bytes/malformed', what)
-}
 
 /** Returns undefined for an event that the registry does not use. */
 function planFor(source: Source, log: LogBody): Plan | undefined {

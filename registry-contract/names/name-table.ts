@@ -10,6 +10,7 @@
 // three.
 
 import { assert } from '../../base/fault.ts'
+import { nibble } from './abi.ts'
 import { commonKind, commonPrefixes } from './contenthash.ts'
 import { isLabel } from './label.ts'
 import { Tails, tailBlockBytes } from './long-labels.ts'
@@ -44,10 +45,6 @@ const blockRows = 4096
 /** An entry takes 600 bytes. */
 const recentMax = 10_000
 const blockWords = blockRows * rowWords
-
-function nibble(code: number): number {
-  return code < 58 ? code - 48 : code - 87
-}
 
 /** Writes digits (two a byte, the first byte lowest) into whole words. */
 function writeHex(words: Int32Array, from: number, count: number, text: string, start: number): void {

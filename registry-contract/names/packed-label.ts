@@ -2,7 +2,8 @@
 //
 // One object packs all labels, one at a time, so that adding a million names does not allocate an array for each.
 
-import { addWord, mix } from './seeded-hash.ts'
+import { finalize } from '../../base/seeded-hash.ts'
+import { addWord } from './seeded-hash.ts'
 
 /** Characters of a label that fit into its row, and the words that they use. */
 export const inlineLength = 32
@@ -41,6 +42,6 @@ export class LabelWords {
     let hash = addWord(seed, this.#label.length)
     for (let i = 0; i < labelWords; i++) hash = addWord(hash, this.words[i]!)
     for (let i = inlineLength; i < this.#label.length; i++) hash = addWord(hash, this.#label.charCodeAt(i))
-    return mix(hash)
+    return finalize(hash)
   }
 }

@@ -4,12 +4,7 @@
 // can only be found by trial against a running edge, and a collision only makes a probe longer. SipHash gives more
 // security and takes longer than the look-up.
 
-/** Final mixing of MurmurHash3: every bit of the input reaches every bit of the output. */
-export function mix(hash: number): number {
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
-  return hash ^ (hash >>> 16)
-}
+import { finalize } from '../../base/seeded-hash.ts'
 
 /** Adds one word of a key to the hash. */
 export function addWord(hash: number, word: number): number {
@@ -19,5 +14,5 @@ export function addWord(hash: number, word: number): number {
 
 /** Nodes are digests, so two of their words and the seed are enough. */
 export function hashNode(words: Int32Array, from: number, seed: number): number {
-  return mix(words[from]! ^ seed) ^ mix(Math.imul(words[from + 1]!, 0x9e3779b1) + seed)
+  return finalize(words[from]! ^ seed) ^ finalize(Math.imul(words[from + 1]!, 0x9e3779b1) + seed)
 }

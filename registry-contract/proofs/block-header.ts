@@ -9,7 +9,7 @@
 import { RLP } from '@ethereumjs/rlp'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, malformed } from '../../base/fault.ts'
 import { parseData } from '../sync/parse-answers.ts'
 
 export interface BlockHeader {
@@ -60,10 +60,6 @@ const laterFields: typeof fields = [
 ]
 
 const position = new Map(fields.map(([name], i) => [name, i]))
-
-function malformed(what: string): never {
-  throw new Fault('bytes/malformed', what)
-}
 
 function integerBytes(value: unknown, name: string): Uint8Array {
   if (typeof value !== 'string' || !/^0x[0-9a-fA-F]{1,64}$/.test(value))

@@ -7,7 +7,7 @@
 // that is needed anyway.
 
 import { concatBytes } from '../../base/bytes.ts'
-import { assert, Fault } from '../../base/fault.ts'
+import { assert, Fault, malformed } from '../../base/fault.ts'
 import { headerBytesMax } from './block-header.ts'
 import { nodeBytesMax } from './merkle-trie.ts'
 
@@ -29,10 +29,6 @@ export const accountNodesMax = 32
 export const storageNodesMax = 240
 /** 1 + 2 + 2,048 + (32 + 240) × 532: 143 KiB. A record of the mainnet takes about 15 KiB. */
 export const proofBytesMax = 3 + headerBytesMax + (accountNodesMax + storageNodesMax) * nodeBytesMax
-
-function malformed(what: string): never {
-  throw new Fault('bytes/malformed', what)
-}
 
 /** The length of the RLP list at `at` with its header; accepts the shortest encoding of a length only. */
 function listLength(bytes: Uint8Array, at: number): number {

@@ -13,6 +13,7 @@
 // its own limit.
 
 import { assert } from '../../base/fault.ts'
+import { finalize } from '../../base/seeded-hash.ts'
 import { foldCase, type Name } from '../wire/name.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'
 
@@ -208,8 +209,5 @@ function hashOctets(seed: number, octets: Uint8Array, count: number): number {
 
 /** Combines both with the finalizer of MurmurHash3, so that neighbouring prefixes spread over the table. */
 function mix(a: number, b: number): number {
-  let hash = Math.imul(a, 0x85ebca6b) ^ b
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
-  return hash ^ (hash >>> 16)
+  return finalize(Math.imul(a, 0x85ebca6b) ^ b)
 }

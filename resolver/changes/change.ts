@@ -8,7 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import { checkLengthMax } from '../../base/health-checks/check-definition.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { readJsonInSteps } from '../../base/json-in-steps.ts'
-import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
+import { type Infer, listUpTo, parse, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 import { changeBytesMax, type SignedChange } from './signed-change.ts'
@@ -17,8 +17,6 @@ import { changeBytesMax, type SignedChange } from './signed-change.ts'
 export const seenMax = 16
 
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
-const list = <S extends v.GenericSchema>(item: S, lengthMax: number) =>
-  v.pipe(v.array(item), v.maxLength(lengthMax))
 const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
 const address = v.pipe(v.string(), v.check(isIpAddress))
 /** RFC 2181 §8 gives a TTL 31 bits. */
@@ -60,13 +58,13 @@ const write = v.object({
   after: v.array(entry),
   /** Whether the write replaces the set. Otherwise a concurrent write keeps the records that it added. */
   isWhole: v.optional(v.literal(true)),
-  seen: list(v.pipe(v.string(), v.regex(/^\d{1,16}\.[0-9a-f]{12}$/)), seenMax),
+  seen: listUpTo(v.pipe(v.string(), v.regex(/^\d{1,16}\.[0-9a-f]{12}$/)), seenMax),
   /** Other series that wrote to the set before, each with its last sequence number. */
-  over: v.optional(list(v.tuple([text(81), wholeNumber]), seenMax)),
+  over: v.optional(listUpTo(v.tuple([text(81), wholeNumber]), seenMax)),
 })
 
 /** The secret, sealed separately for each edge. */
-const boxes = list(v.object({ peer: text(64), box: text(4096) }), 64)
+const boxes = listUpTo(v.object({ peer: text(64), box: text(4096) }), 64)
 
 const server = v.object({
   address,
@@ -78,19 +76,19 @@ const keptKeys = v.object({
   /** The text of a key ring (dnssec/keyring.ts). */
   ring: text(8192),
   /** All keys of the ring. The id is the DNSKEY record. */
-  secrets: list(v.object({ id: text(1024), boxes }), 16),
+  secrets: listUpTo(v.object({ id: text(1024), boxes }), 16),
 })
 
 const signing = v.object({
   ttlS,
   /** The owner's DNSKEY records. */
-  keys: list(text(1024), 16),
+  keys: listUpTo(text(1024), 16),
   /** DNSKEY records of another provider that also signs the zone (RFC 8901). */
-  otherKeys: list(text(1024), 16),
+  otherKeys: listUpTo(text(1024), 16),
   /** RRSIG records of the key-signing keys over the DNSKEY set. */
-  signatures: list(text(2048), 8),
+  signatures: listUpTo(text(2048), 8),
   /** Keys that edges sign with. The id is the DNSKEY record. */
-  secrets: list(v.object({ id: text(1024), boxes }), 4),
+  secrets: listUpTo(v.object({ id: text(1024), boxes }), 4),
   /** The keys that the team keeps. Release 0.6.0 stores and ignores them. */
   team: v.optional(keptKeys),
   /** Whether the owner has asked for DNSSEC. If not, the zone has CDS records only while the parent has a DS record. */
@@ -99,12 +97,12 @@ const signing = v.object({
   forParent: v.optional(
     v.object({
       /** The data of the CDS and CDNSKEY records. */
-      ds: list(text(256), 16),
-      keys: list(text(1024), 16),
+      ds: listUpTo(text(256), 16),
+      keys: listUpTo(text(1024), 16),
       /** RRSIG records of the key-signing keys over both sets. Without any, the zone publishes neither. */
-      signatures: list(text(2048), 16),
+      signatures: listUpTo(text(2048), 16),
       /** Replaces `signatures` where edges of release 0.6.0 would publish the sets unasked. */
-      heldSignatures: v.optional(list(text(2048), 16)),
+      heldSignatures: v.optional(listUpTo(text(2048), 16)),
       /** From this time on, no cache has answers from before the zone was signed. */
       fromS: wholeNumber,
     }),
@@ -119,8 +117,8 @@ const grant = v.object({
   id: digest,
   name: v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/)),
   /** A `*` in a name or type stands for any text. */
-  names: list(text(256), 32),
-  types: list(text(16), 32),
+  names: listUpTo(text(256), 32),
+  types: listUpTo(text(16), 32),
   /** A key without boxes is known to no edge. */
   boxes,
   certificate,
@@ -130,12 +128,12 @@ const grant = v.object({
 
 const settings = {
   /** Edges that receive secrets; the only ones that DNS lists for the domain's sites. */
-  edges: v.optional(v.union([v.literal('all'), list(address, 256)])),
+  edges: v.optional(v.union([v.literal('all'), listUpTo(address, 256)])),
   signing: v.optional(v.nullable(signing)),
   /** CID of a zone (`inxt domain zone publish`) that is served in place of the records. */
   published: v.optional(v.nullable(text(200))),
   primary: v.optional(v.nullable(server)),
-  secondaries: v.optional(list(server, 16)),
+  secondaries: v.optional(listUpTo(server, 16)),
 }
 
 const body = v.object({
@@ -162,7 +160,7 @@ const body = v.object({
    * Replaces the list `edges` of the same change, mostly by keys (base/edge-list.ts). Release 0.7.0 ignores it, so
    * `edges` has the addresses that these edges had then.
    */
-  admitted: v.optional(list(text(66), 256)),
+  admitted: v.optional(listUpTo(text(66), 256)),
   /** With `signing: null`, the keys of the team. A forgotten DS record may still need them. */
   unusedKeys: v.optional(keptKeys),
   grant: v.optional(grant),

@@ -234,3 +234,8 @@ function labelText(label: string): string {
   }
   return text
 }
+
+/** Converts A–Z to lower case. Length octets are below 'A'. */
+export function foldOctet(octet: number): number {
+  return octet >= 0x41 && octet <= 0x5a ? octet | 0x20 : octet
+}

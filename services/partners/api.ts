@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { hasOutdatedPartner } from '../../base/api/edge.ts'
 import { defineRoutes } from '../../base/api/route.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
-import { about, hex, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
+import { about, hex, type Infer, knownWord, listUpTo, wholeNumber } from '../../base/schema.ts'
 import {
   conditionNames,
   conditionTraits,
@@ -34,8 +34,6 @@ export const partnerLimits = {
 export const outagePrefix = 'outage of '
 
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
-const upTo = <S extends v.GenericSchema>(item: S, lengthMax: number) =>
-  v.pipe(v.array(item), v.maxLength(lengthMax))
 
 const label = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/))
 export const domainName = v.pipe(text(253), v.regex(/^[a-z0-9_][a-z0-9_/-]*(\.[a-z0-9_][a-z0-9_/-]*)*$/))
@@ -54,7 +52,7 @@ const sendsState = about(
 )
 const reason = v.optional(text(500))
 
-export const partnerEdges = upTo(
+export const partnerEdges = listUpTo(
   v.object({
     address: v.pipe(v.string(), v.check(isIpAddress)),
     ipv6: v.pipe(
@@ -100,11 +98,11 @@ const rules = v.pipe(
 
 export const offer = v.object({
   edges: about(partnerEdges, 'The edges of the owner.'),
-  epochs: about(v.optional(upTo(epoch, partnerLimits.edgesMax)), 'Those of its restored edges.'),
+  epochs: about(v.optional(listUpTo(epoch, partnerLimits.edgesMax)), 'Those of its restored edges.'),
   webhook: about(v.optional(partnerWebhook), 'Gets a message when all of them are down.'),
   accessList,
   sendsState,
-  zones: upTo(
+  zones: listUpTo(
     v.object({
       name: domainName,
       digest: about(v.optional(digest), 'The current copy. Without it, the host only keeps what it has.'),
@@ -112,7 +110,7 @@ export const offer = v.object({
     }),
     2 * partnerLimits.domainsMax,
   ),
-  sites: upTo(
+  sites: listUpTo(
     v.object({
       name: label,
       current: about(v.optional(v.object({ root: cid, note })), 'Without it, the host keeps what it has.'),
@@ -134,7 +132,10 @@ export const zoneCopy = v.object({
   digest,
   note,
   records,
-  sites: upTo(v.object({ name: label, hosts: upTo(domainName, partnerLimits.hostsMax), records }), 100),
+  sites: listUpTo(
+    v.object({ name: label, hosts: listUpTo(domainName, partnerLimits.hostsMax), records }),
+    100,
+  ),
   backup: about(v.string(), 'The record sets, encrypted for the owner.'),
 })
 
@@ -144,7 +145,7 @@ const holdings = v.object({
   edges: about(partnerEdges, 'The edges of the host.'),
   quota: amounts,
   used: amounts,
-  zones: upTo(
+  zones: listUpTo(
     v.object({
       name: domainName,
       held: v.optional(v.object({ digest, note, at: date, validUntilAt: v.optional(date) })),
@@ -152,7 +153,7 @@ const holdings = v.object({
     }),
     2 * partnerLimits.domainsMax,
   ),
-  sites: upTo(
+  sites: listUpTo(
     v.object({ name: label, held: v.optional(v.object({ root: cid, note, at: date })), refusal: reason }),
     2 * partnerLimits.sitesMax,
   ),
@@ -251,7 +252,7 @@ export const partnerApi = defineRoutes({
     bytesMax: 64 * 1024,
     body: v.object({
       partner: about(text(4096), 'An invitation, or the name or id of a partnership.'),
-      domains: about(v.optional(upTo(domainName, partnerLimits.domainsMax)), 'The default is all.'),
+      domains: about(v.optional(listUpTo(domainName, partnerLimits.domainsMax)), 'The default is all.'),
       allDomains: about(v.optional(v.boolean()), 'Includes later domains, until `domains` is given.'),
       sharesRules: about(v.optional(v.boolean()), 'Lets the partner read the present blocks and redirects.'),
       webhook: v.optional(partnerWebhook),
@@ -400,7 +401,7 @@ export const partnerApi = defineRoutes({
     summary: 'Lists the backups of the owner at this edge.',
     responseBytesMax: 2 * partnerLimits.accessListBytesMax,
     response: v.object({
-      backups: upTo(backupLabel, partnerLimits.backupsMax),
+      backups: listUpTo(backupLabel, partnerLimits.backupsMax),
       state: about(v.optional(backupLabel), 'Its number is that of the newest backup before it.'),
       keepsState: about(v.optional(v.boolean()), 'Absent in release 0.7.0.'),
       accessList,
@@ -458,8 +459,8 @@ export const partnerApi = defineRoutes({
     rate: { perS: 20, burst: 200 },
     bytesMax: 1024,
     responseBytesMax: 4096,
-    body: v.object({ peerKeys: upTo(hex(32), partnerLimits.edgesMax) }),
-    response: v.object({ epochs: upTo(epoch, partnerLimits.edgesMax) }),
+    body: v.object({ peerKeys: listUpTo(hex(32), partnerLimits.edgesMax) }),
+    response: v.object({ epochs: listUpTo(epoch, partnerLimits.edgesMax) }),
   },
   ready: {
     method: 'GET',
@@ -477,7 +478,9 @@ export const partnerApi = defineRoutes({
     caller: 'anybody',
     rate: { perS: 100, burst: 1000 },
     responseBytesMax: 16 * 1024,
-    response: v.object({ challenges: upTo(v.pipe(v.string(), v.regex(/^[\w-]{1,256}\.[\w-]{43}$/)), 16) }),
+    response: v.object({
+      challenges: listUpTo(v.pipe(v.string(), v.regex(/^[\w-]{1,256}\.[\w-]{43}$/)), 16),
+    }),
   },
 })
 

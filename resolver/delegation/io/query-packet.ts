@@ -9,7 +9,7 @@ import { classes, rcodes } from '../../wire/codes.ts'
 import { optionCodes, writeOpt } from '../../wire/edns.ts'
 import { flagBits, headerBytes } from '../../wire/header.ts'
 import { decodeReply, type Message } from '../../wire/message.ts'
-import type { Name } from '../../wire/name.ts'
+import { foldOctet, type Name } from '../../wire/name.ts'
 import type { QueryForm } from '../known-server.ts'
 
 export interface QueryOptions {
@@ -100,14 +100,10 @@ function compareQuestions(query: Uint8Array, reply: Uint8Array): 'same' | 'other
   for (let labelAt = at; at < labelAt || query[at] !== 0; at++) {
     if (at === labelAt) labelAt += 1 + query[at]!
     const octet = reply[at] ?? -1
-    if (folded(octet) !== folded(query[at]!)) return 'other'
+    if (foldOctet(octet) !== foldOctet(query[at]!)) return 'other'
     isSame &&= octet === query[at]
-    reply[at] = folded(octet)
+    reply[at] = foldOctet(octet)
   }
   for (const end = at + questionTailBytes; at < end; at++) if (reply[at] !== query[at]) return 'other'
   return isSame ? 'same' : 'other case'
-}
-
-function folded(octet: number): number {
-  return octet >= 0x41 && octet <= 0x5a ? octet | 0x20 : octet
 }
