@@ -84,7 +84,7 @@ export class ClockHistory {
     return this.#within(hourMs).findLast(isLarge)?.byMs ?? 0
   }
 
-  /** Returns the date, but none beyond the furthest setting that the clock has kept for an hour, or began with. */
+  /** Returns the date, but ignores a large forward jump of the clock until it has lasted an hour. */
   settledDate(): number {
     let date = this.date()
     let endedAt = this.#runningMs

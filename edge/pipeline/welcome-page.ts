@@ -50,7 +50,7 @@ export function welcomePage(suffix: string, welcome: Welcome): IngressResponse {
     ),
     commands('inxt publish ./site mysite'),
     '<h2>Run an edge</h2>',
-    paragraph('A new edge earns nothing until owners of sites name it in their accounts.'),
+    paragraph('A new edge earns nothing until owners of sites allow it to bill their accounts.'),
     paragraph('On a Linux server with a public address, and the open ports 53, 80, 443 and 4001:'),
     commands(`sudo inxt edge join ${network}`),
     paragraph(`It creates a wallet for the edge, and waits until you have sent ${funds} to it.${offer}`),

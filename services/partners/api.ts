@@ -48,7 +48,7 @@ const accessList = about(
 )
 const sendsState = about(
   v.optional(v.boolean()),
-  'Whether the owner keeps its state at the host current. If not, a restore asks for confirmation.',
+  'Whether the owner keeps its state at the partner current. If not, a restore asks for confirmation.',
 )
 const reason = v.optional(text(500))
 
@@ -105,7 +105,7 @@ export const offer = v.object({
   zones: listUpTo(
     v.object({
       name: domainName,
-      digest: about(v.optional(digest), 'The current copy. Without it, the host only keeps what it has.'),
+      digest: about(v.optional(digest), 'The current copy. Without it, the partner only keeps what it has.'),
       isOrphan: about(v.optional(v.boolean()), 'The owner has lost the domain in a restore.'),
     }),
     2 * partnerLimits.domainsMax,
@@ -113,7 +113,7 @@ export const offer = v.object({
   sites: listUpTo(
     v.object({
       name: label,
-      current: about(v.optional(v.object({ root: cid, note })), 'Without it, the host keeps what it has.'),
+      current: about(v.optional(v.object({ root: cid, note })), 'Without it, the partner keeps what it has.'),
       isServed: v.boolean(),
       rules: about(
         v.optional(rules),
@@ -142,7 +142,7 @@ export const zoneCopy = v.object({
 const holdings = v.object({
   isEnded: v.boolean(),
   appliesRules: v.optional(v.boolean()),
-  edges: about(partnerEdges, 'The edges of the host.'),
+  edges: about(partnerEdges, 'The edges of the partner.'),
   quota: amounts,
   used: amounts,
   zones: listUpTo(
@@ -187,11 +187,11 @@ const partner = v.object({
         count: v.number(),
         bytes: v.number(),
         createdAt: about(v.optional(v.number()), 'The date of the newest.'),
-        stateAt: about(v.optional(v.number()), 'The date of the last change that the host has.'),
+        stateAt: about(v.optional(v.number()), 'The date of the last change that the partner has.'),
         problem: v.optional(v.string()),
       }),
     ),
-    'The encrypted backups at the host. Absent if it does not answer.',
+    'The encrypted backups at the partner. Absent if it does not answer.',
   ),
   copies: v.array(
     v.object({
@@ -334,7 +334,7 @@ export const partnerApi = defineRoutes({
     body: v.object({
       name: domainName,
       key: about(text(64), 'The new key, as a peer id.'),
-      edges: about(v.optional(partnerEdges), 'The edges of the owner. The host must be able to contact one.'),
+      edges: about(v.optional(partnerEdges), 'The edges of the owner. The partner must reach one.'),
     }),
     response: v.object({}),
   },
@@ -388,7 +388,7 @@ export const partnerApi = defineRoutes({
   offeredBlock: {
     method: 'GET',
     path: '/inxt/partner/sites/<site>/<cid>',
-    summary: 'Returns a block of an offered site to the host, which proves the offer with its note.',
+    summary: 'Returns a block of an offered site to the partner, which proves the offer with its note.',
     caller: 'anybody',
     rate: { perS: 1000, burst: 5000 },
     query: v.object({ note }),
