@@ -6,9 +6,9 @@ import { isFault } from '../../base/fault.ts'
 import { types } from './codes.ts'
 import { decodeMessage, encodeMessage } from './message.ts'
 import { readName } from './name.ts'
-import { messageText } from './presentation.ts'
 import { dataOctets, readData } from './rdata.ts'
 import { Reader } from './reader.ts'
+import { messageText } from './testing-message-text.ts'
 
 type Word = keyof typeof types
 

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { decodeMessage, encodeMessage, type Message } from './message.ts'
 import { nameText, parseName } from './name.ts'
-import { messageText } from './presentation.ts'
+import { messageText } from './testing-message-text.ts'
 
 function decodeOrFault(bytes: Uint8Array): Message | undefined {
   try {

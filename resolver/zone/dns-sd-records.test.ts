@@ -5,7 +5,7 @@ import { createResponder } from '../authoritative/responder.ts'
 import { types } from '../wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../wire/message.ts'
 import { parseName } from '../wire/name.ts'
-import { messageText } from '../wire/presentation.ts'
+import { messageText } from '../wire/testing-message-text.ts'
 import { createServiceNodes, hostLabelOf, type ServiceInstance } from './dns-sd-records.ts'
 import type { Names } from './registered-names.ts'
 
