@@ -17,6 +17,8 @@ export interface InternalKeys extends KeyValues {
     readonly entries: readonly { readonly key: string; readonly value: Uint8Array }[]
     readonly next: string | undefined
   }>
+  /** Undefined if too few edges answer. Every other method creates the store, which chooses the site's home edge. */
+  exists(): Promise<boolean | undefined>
   /** Supported only by stores of databases. */
   sql(request: SqlRequest): Promise<SqlResult>
 }
@@ -24,10 +26,12 @@ export interface InternalKeys extends KeyValues {
 export function createInternalKeys(
   run: (space: string, request: KeyRequest) => Promise<KeyResult>,
   now: () => number,
+  exists = async (_space: string): Promise<boolean | undefined> => true,
 ): (space: string) => InternalKeys {
   const keysOf = createSiteKeys(run, now)
   return space => ({
     ...keysOf(space),
+    exists: () => exists(space),
     change: async changes => (await run(space, { kind: 'change', ...changes })).isChanged === true,
     sql: async request => (await run(space, request)).sql ?? { error: 'the leader has sent no result' },
     async entries(range) {

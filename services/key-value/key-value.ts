@@ -84,7 +84,7 @@ export async function openKeyValueService(
       ...shared.routes,
       ...stores.routes,
       ...homeRoute(host, stores.homes),
-      ...createValueRoutes(host, stores.keysOf),
+      ...createValueRoutes(host, stores.keysOf, stores.isUnused),
       ...unsharedRoute(host, shared, logs),
     },
   }

@@ -5,10 +5,16 @@ import { Fault } from '../../base/fault.ts'
 import { valuesApi } from './api/values.ts'
 import { createValueRoutes } from './value-routes.ts'
 
+const isUnused = async () => false
+
 test('a missing key keeps its error code, but is not called an error in the request', async () => {
   const publishers = { caller: 'publisher', check: () => ({ isValid: () => true }) }
   const empty = { get: async () => undefined }
-  const routes = createValueRoutes({ publishers, tenures: { keyOf: String } } as never, () => empty as never)
+  const routes = createValueRoutes(
+    { publishers, tenures: { keyOf: String } } as never,
+    () => empty as never,
+    isUnused,
+  )
   const request = { params: { name: 'shop' }, body: [utf8('{"key":"a"}')] }
   await assert.rejects(async () => routes[`POST ${valuesApi.get.path}`]!.answer(request as never), {
     code: 'input/invalid',
@@ -29,7 +35,11 @@ test('a large value is read and written only if the memory for its copies is fre
     get: async (key: string) => ({ value: stored.get(key) }),
     put: async (key: string, value: Uint8Array) => stored.set(key, value),
   }
-  const routes = createValueRoutes({ publishers, tenures: { keyOf: String } } as never, () => keys as never)
+  const routes = createValueRoutes(
+    { publishers, tenures: { keyOf: String } } as never,
+    () => keys as never,
+    isUnused,
+  )
   let unsentBytes = 0
   function* chunks(json: object): Generator<Uint8Array> {
     const bytes = utf8(JSON.stringify(json))

@@ -14,15 +14,18 @@ const answerCopies = 4
 export function createValueRoutes(
   { publishers, tenures }: Pick<Host, 'publishers' | 'tenures'>,
   keysOf: (tenure: string) => KeyValues,
+  isUnused: (tenure: string) => Promise<boolean>,
 ): Routes {
   const keysFor = (label: string): KeyValues => keysOf(tenures.keyOf(label))
   return {
     ...serve(valuesApi.list, publishers, async ({ params, body }) => {
+      if (await isUnused(tenures.keyOf(params.name))) return { keys: [] }
       const { keys, next } = await listForOwner(keysFor(params.name), body)
       return { keys: keys.map(({ key, expiresAt }) => ({ key, expiresAt })), next }
     }),
     ...serve(valuesApi.get, publishers, async ({ params, body: { key } }) => {
-      const found = await keysFor(params.name).get(key)
+      const tenure = tenures.keyOf(params.name)
+      const found = (await isUnused(tenure)) ? undefined : await keysOf(tenure).get(key)
       if (found === undefined)
         throw new Fault('input/invalid', `${params.name} has no value with this key`, {
           meaning: 'It was never stored, or it has expired or been deleted.',

@@ -28,11 +28,16 @@ async function openNetwork(names: string) {
   const alone = { self: 'a', now: Date.now, edgesOf: () => ['a'], ask: async () => ({}) }
   const values = new ReplicatedValues({ store: index, ...alone })
   const serialise = createKeyedMutex()
-  const state = { hasIndex: true, live: new Set<string>() }
-  const keys = createInternalKeys(async (site, request) => {
-    if (!state.hasIndex) throw new Fault('net/unreachable', 'the index has no leader')
-    return serialise(site, () => runRequest({ values, site }, request))
-  }, clock.now)('site')
+  const state = { hasIndex: true, isKnown: true as boolean | undefined, requests: 0, live: new Set<string>() }
+  const keys = createInternalKeys(
+    async (site, request) => {
+      state.requests++
+      if (!state.hasIndex) throw new Fault('net/unreachable', 'the index has no leader')
+      return serialise(site, () => runRequest({ values, site }, request))
+    },
+    clock.now,
+    async () => state.isKnown,
+  )('site')
   const edges = new Map<string, Awaited<ReturnType<typeof start>>>()
   const ranked = (): string[] => [...state.live].sort()
   const reach = (peer: string) => edges.get(peer)!
@@ -193,4 +198,34 @@ test('an edge that has lost its list of parts pins them again', async () => {
   await network.pass(1)
   assert.deepEqual(network.at('a').disk.roots, [parts[0]!.root])
   assert.ok(!network.at('a').copies.awaitsIndex)
+})
+
+test('edges that have only opened a bucket do not create its index', async () => {
+  await using network = await openNetwork('abc')
+  network.state.isKnown = undefined
+  await network.pass(1)
+  assert.ok(network.at('a').copies.awaitsIndex)
+  network.state.isKnown = false
+  await network.pass(120)
+  assert.ok(!network.at('a').copies.awaitsIndex)
+  assert.equal(network.state.requests, 0)
+})
+
+test('the writer creates the index before another edge gets a part', async () => {
+  await using network = await openNetwork('abc')
+  network.state.isKnown = false
+  await network.at('c').copies.write(contentOf('x'))
+  assert.equal(network.state.requests, 1)
+})
+
+test('new replicas that find no index do not make the former ones delete their parts', async () => {
+  await using network = await openNetwork('de')
+  await network.at('d').bucket.put('k', contentOf('x'), {})
+  network.state.isKnown = false
+  for (const name of 'abc') await network.join(name)
+  await network.pass(120)
+  assert.equal(network.holders(), 'de')
+  network.state.isKnown = true
+  await network.pass(30)
+  assert.equal(network.holders(), 'abc')
 })

@@ -19,7 +19,7 @@ import { exactly } from '../../../edge/semantics/body.ts'
 import type { ByteRange } from '../../../edge/semantics/parse-range.ts'
 import type { InternalKeys } from '../../key-value/internal-stores.ts'
 import type { Content, ObjectSpace } from './bucket.ts'
-import type { Part } from './object-records.ts'
+import { type Part, partPrefix } from './object-records.ts'
 import { graceMs, PartKeeper, QuotaFault } from './part-keeper.ts'
 
 export const copyRequest = v.variant('kind', [
@@ -142,6 +142,8 @@ export class ObjectCopies implements ObjectSpace {
   }
 
   async write({ size, chunks }: Content): Promise<Part> {
+    // The index is created here, before the review of a replica that gets the part would create it there.
+    if ((await this.keys.exists()) === false) await this.keys.get(partPrefix)
     const key = this.#options.secretBytes(32)
     const root = await this.#keeper.add(size, ciphered(padded(exactly(chunks, size), size), key, 0))
     this.changed()
@@ -212,7 +214,10 @@ export class ObjectCopies implements ObjectSpace {
     const startedAt = this.now()
     this.#reviewAt = never
     this.#reviewedAt = startedAt
-    const outcome = await this.#keeper.review().catch(withoutFault)
+    // A read would create the index of an unused bucket. Without a read, the review must not count as complete.
+    const hasIndex = !this.#keeper.isEmpty || (await this.keys.exists().catch(withoutFault))
+    if (hasIndex === false) return void (this.#mayLackList = false)
+    const outcome = hasIndex && (await this.#keeper.review().catch(withoutFault))
     if (outcome !== undefined) this.#mayLackList = false
     if (outcome?.isComplete) this.#completeAt = startedAt
     else if (outcome !== undefined) this.#options.onIncomplete()

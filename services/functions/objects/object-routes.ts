@@ -19,11 +19,16 @@ export function objectRoutes(
     objectsOf(spaceOf(tenures.keyOf(label), isPreview ? 'preview-objects' : 'objects'))
   const open = (label: string, { bucket, isPreview }: { bucket: string; isPreview: boolean }): Bucket =>
     new Bucket(spaceFor(label, isPreview), bucket)
+  const isUnused = async (label: string, { isPreview }: { isPreview: boolean }): Promise<boolean> =>
+    (await spaceFor(label, isPreview).keys.exists()) === false
   return {
     ...serve(objectsApi.buckets, publishers, async ({ params, body }) => ({
-      buckets: await bucketNames(spaceFor(params.name, body.isPreview)),
+      buckets: (await isUnused(params.name, body))
+        ? []
+        : await bucketNames(spaceFor(params.name, body.isPreview)),
     })),
     ...serve(objectsApi.list, publishers, async ({ params, body }) => {
+      if (await isUnused(params.name, body)) return { objects: [] }
       const { objects, next } = await open(params.name, body).list({ ...body, delimiter: '' })
       return {
         objects: objects.map(({ name, size, uploaded }) => ({
@@ -36,7 +41,7 @@ export function objectRoutes(
     }),
     ...serve(objectsApi.read, publishers, async ({ params, body, signal }) => {
       const bucket = open(params.name, body)
-      const found = await bucket.head(body.key)
+      const found = (await isUnused(params.name, body)) ? undefined : await bucket.head(body.key)
       if (found === undefined)
         throw new Fault('input/invalid', `${body.bucket} has no object with this key`, {
           meaning: 'It was never stored, or it has been deleted.',

@@ -16,6 +16,7 @@ import { inParts, recordOf } from '../embedded/value-records.ts'
 import type { Homes } from '../home-route.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
 import { withLargeValues } from '../large-values.ts'
+import { askedMax } from '../leader/create-store.ts'
 import { likelyLeaderOf } from '../leader/home-edge.ts'
 import { missingEngine } from '../leader/missing-engine.ts'
 import { regainStores } from '../leader/regain-stores.ts'
@@ -43,6 +44,8 @@ export interface Stores {
   readonly checked: CheckedStores
   readonly keysOf: (space: string) => KeyValues
   readonly internalKeysOf: (space: string) => InternalKeys
+  /** Whether a key-value store has no keys, and would be created by a read. */
+  readonly isUnused: (space: string) => Promise<boolean>
   readonly homeOf: (label: string) => string | undefined
   readonly attach: ConnectionOptions['attach']
   /** Removes all traces of a store from this edge. */
@@ -124,6 +127,8 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   }
   const keysOf = createSiteKeys(withLargeValues(run, host), clock.now, { logOf, date })
   onEntries = keysOf.onEntries
+  /** Asks as many edges as the creation of a store does, because callers take a missing store for empty. */
+  const exists = (space: string) => stores.isKnown(space, askedMax)
   const checked: CheckedStores = {
     isAdmitted: space => context.edgesOf(space).admitted.includes(peers.self),
     exists: async space => ownServerOf(space) !== undefined || stores.isKnown(space),
@@ -135,7 +140,11 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     homes: stores,
     checked,
     keysOf,
-    internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
+    internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now, exists),
+    isUnused: async space =>
+      !ownServerOf(space) &&
+      (await exists(space)) === false &&
+      (await values.all(space).next()).done === true,
     homeOf: label =>
       servers.has(label) || logs.isSalvaging()
         ? undefined

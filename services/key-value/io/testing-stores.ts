@@ -22,7 +22,7 @@ import { type RedisServerOptions, serveRedis } from './redis-server.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'
 import { openSqliteStore } from './sqlite-store.ts'
 
-export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf'> {
+export interface TestStore extends Pick<Stores, 'keysOf' | 'internalKeysOf' | 'isUnused'> {
   readonly port: number
   /** Holds the values from before the store had a leader. */
   readonly earlier: ReplicatedValues
@@ -116,7 +116,7 @@ export async function openTestStores(
       const path = options.isOnDisk ? join(folder, 'stores.sqlite') : file.path
       const logs = await openSqliteLogs(options.isOnDisk ? { ...file, path, damage } : file)
       const leads = (site: string): boolean => logs.of(site).state?.vote.candidate === peer
-      const { attach, keysOf, internalKeysOf } = await openStores(host, logs, earlier)
+      const { attach, keysOf, internalKeysOf, isUnused } = await openStores(host, logs, earlier)
       const defaults = { authenticate: () => () => true, onCommands() {}, spaceOf: (site: string) => site }
       const server = await serveRedis(
         { address: '127.0.0.1', port: 0 },
@@ -127,6 +127,7 @@ export async function openTestStores(
         port: server.port,
         keysOf,
         internalKeysOf,
+        isUnused,
         earlier,
         logs,
         leads,

@@ -12,7 +12,7 @@ import { type Entry, embeddedFormat, inPieces, jsonBytes, type StoreId } from '.
 import { Survey } from './survey.ts'
 
 /** Witnesses change when edges register, so this many edges are asked whether they know a store. */
-const askedMax = 100
+export const askedMax = 100
 
 export type Creation = 'founded' | 'refused'
 

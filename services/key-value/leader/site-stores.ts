@@ -191,10 +191,14 @@ export class SiteStores {
   }
 
   /** Whether any edge that answers has heard of the store. Undefined if none has, but too few answer. */
-  async isKnown(space: string): Promise<boolean | undefined> {
-    const survey = await this.#survey(space, true)
-    if (survey.pointers.length > 0 || survey.damagedEdges !== undefined) return true
-    return survey.hasMajority(this.#context.edgesOf(space).admitted) ? false : undefined
+  async isKnown(space: string, liveMax = witnessesMax): Promise<boolean | undefined> {
+    const { self, logs, edgesOf } = this.#context
+    if (logs.of(space).pointer !== undefined) return true
+    const { admitted, live } = edgesOf(space)
+    const survey = await Survey.take(this.#context, space, [self, ...live.slice(0, liveMax)])
+    if (survey.pointers.length > 0 || !survey.isEmpty) return true
+    const isCertain = survey.hasMajority(admitted) && !survey.mayHideStore(admitted.slice(0, witnessesMax))
+    return isCertain ? false : undefined
   }
 
   /** Returns the home edge of a site, and the edges that lead its stores now. It creates no store. */

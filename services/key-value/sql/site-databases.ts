@@ -30,6 +30,8 @@ export function createSiteDatabases(keysOf: (space: string) => InternalKeys, now
     const keys = keysOf(space)
     return {
       async run(request) {
+        if (request.action === 'points' && (await keys.exists()) === false)
+          return { answer: Buffer.from(JSON.stringify({ points: [] })) }
         const queue = queues.get(space) ?? { running: 0, waiting: [] }
         const arrivedAt = now()
         queues.set(space, queue)
@@ -45,7 +47,9 @@ export function createSiteDatabases(keysOf: (space: string) => InternalKeys, now
         }
       },
       list: async () =>
-        listed((await keys.entries({ prefix: headPrefix, after: '', countMax: 1000 })).entries),
+        (await keys.exists()) === false
+          ? []
+          : listed((await keys.entries({ prefix: headPrefix, after: '', countMax: 1000 })).entries),
     }
   }
 }
