@@ -341,11 +341,14 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.match(await readFile(await download.path(), 'utf8'), /"privateKey"/)
     await owner.getByRole('button', { name: 'Close' }).click()
     await visit(owner, 'sites/shop/values')
+    await owner.getByText('shop has no home edge yet.').waitFor()
     await confirm(owner, 'Add a value', { Key: '--note', Value: markup }, 'Save')
     await owner.getByRole('button', { name: 'Open' }).click()
     assert.equal(await owner.getByLabel('Value', { exact: true }).inputValue(), markup)
     await owner.getByRole('button', { name: 'Cancel' }).click()
     assert.deepEqual(await tabsOf('shop'), [...commonTabs, 'DNS records', 'Secrets and keys', 'More'])
+    await visit(owner, 'sites/shop/values')
+    await owner.getByText(`The home edge of shop is ${edge.address}.`).waitFor()
     assert.equal(
       await refusalOf(operator, { name: 'value.get', input: { site: 'shop', key: '--note' } }),
       undefined,
