@@ -143,13 +143,13 @@ test('`inxt resolver` names its commands for an unknown one', async () => {
 })
 
 test('an unknown command gets a guess only if it looks like a typo', async () => {
-  const hintFor = (words: string) =>
-    program.parseAsync(words.split(' '), { from: 'user' }).catch(({ hint }) => hint)
+  const messageFor = (words: string) =>
+    program.parseAsync(words.split(' '), { from: 'user' }).catch(({ message }) => message)
   for (const word of ['stop', 'login', 'ls', 'delete', 'del', 'whoami', 'secret get'])
-    assert.equal(await hintFor(word), '`inxt help all` lists the commands.', word)
+    assert.equal(await messageFor(word), `unknown command '${word.split(' ').at(-1)}'`)
   const typos =
     'pubish:publish histroy:history lgos:logs logd:logs log:logs docter:doctor dashbaod:dashboard Rule:rule'
   for (const [word, name] of typos.split(' ').map(pair => pair.split(':')))
-    assert.equal(await hintFor(word!), `Did you mean ${name}?`)
-  assert.equal(await hintFor('secret improt'), 'Did you mean import?')
+    assert.equal(await messageFor(word!), `unknown command '${word}' (Did you mean ${name}?)`)
+  assert.equal(await messageFor('secret improt'), "unknown command 'improt' (Did you mean import?)")
 })

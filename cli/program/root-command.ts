@@ -38,9 +38,9 @@ function throwUsageError(text: string, typed: readonly string[]): never {
     /^unknown command '(.*)'(?: \(Did you mean (?:one of )?(.*)\?\))?$/.exec(what) ?? []
   if (word === undefined) throw new Fault('input/invalid', withoutKeys(what))
   const close = guesses.split(', ').filter(name => name !== '' && isTypoOf(name, word))
-  throw new Fault('input/invalid', withoutKeys(`unknown command '${word}'`), {
-    hint: close.length > 0 ? `Did you mean ${close.join(' or ')}?` : '`inxt help all` lists the commands.',
-  })
+  const guess =
+    close.length > 0 ? ` (Did you mean ${close.length > 1 ? 'one of ' : ''}${close.join(', ')}?)` : ''
+  throw new Fault('input/invalid', withoutKeys(`unknown command '${word}'${guess}`))
 }
 
 /** Narrows Commander's guesses, which allow three edits. In a short name, even one other letter makes another word. */
