@@ -16,8 +16,8 @@ import type { Target } from './choose-hosts.ts'
 import { doctorHint } from './edges.ts'
 import { findForgottenServers } from './forgotten-servers.ts'
 import { findFrontFault } from './front-fault.ts'
-import { visitorsFail } from './verdict.ts'
-import { usesLocalAuthority, type Visit, visitAtAllPorts } from './visit-host.ts'
+import { asWarning, leavingUnknown, visitorsFail } from './verdict.ts'
+import { offlineResult, usesLocalAuthority, type Visit, visitAtAllPorts } from './visit-host.ts'
 import type { NameServerAddress, ZoneAnswers, ZonePath } from './zone-path.ts'
 
 export interface HostCheckOptions {
@@ -83,11 +83,24 @@ export class HostCheck {
     return answers
   }
 
-  async #visit({ host, site, isGuess }: Target, zone: ZoneAnswers, recordsHint?: string): Promise<Visit[]> {
+  async #visit(
+    { host, site, isGuess, isOffline }: Target,
+    zone: ZoneAnswers,
+    recordsHint?: string,
+  ): Promise<Visit[]> {
     const { edges, serving, helper, needsPage, suffix, namedDomain } = this.#options
     const answers = zone.hosts.get(host) ?? []
     const named = answers.flatMap(({ addresses }) => addresses)
     const at = (addresses: readonly string[]) => edges.filter(({ address }) => addresses.includes(address))
+    // Unpublishing a site is no fault of the network.
+    if (isOffline && namedDomain === undefined) return []
+    if (isOffline && named.length === 0) {
+      // Without its records, the domain may as well be meant for mail only.
+      this.results.push(
+        isGuess ? leavingUnknown('readers', asWarning(offlineResult(host))) : offlineResult(host),
+      )
+      return []
+    }
     if (isGuess && at(named).length === 0) return []
     const call = { query: { name: site ? `${site}.${suffix}` : host }, timeoutMs: 2000 }
     const { candidates = [] } =

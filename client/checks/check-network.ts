@@ -108,7 +108,9 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
       ? notApplicable
       : withChain(chain, 'health checks', chain => checkTargets({ ...options, chain, reports, domains })),
   ])
-  const shown = chosen.domains.flatMap(one => targetsOf(one, options.host).flatMap(({ site }) => site ?? []))
+  const shown = chosen.domains.flatMap(one =>
+    targetsOf(one, options.host).flatMap(({ site, isOffline }) => (!isOffline && site) || []),
+  )
   const isWhole = site === undefined && domain === undefined
   // Every edge sums up the failing targets of all sites.
   const covered = ['origin', 'record', 'service'].filter(
@@ -193,13 +195,13 @@ async function reportsOf({ edges }: Network): Promise<readonly EdgeReport[]> {
 }
 
 async function chooseHosts(
-  { chain, site, domain }: NetworkCheckOptions,
+  { chain, site, domain, host }: NetworkCheckOptions,
   reports: readonly EdgeReport[],
 ): Promise<ChosenHosts | Fault> {
   if (isFault(chain)) return chain
   const suspects = suspectsIn(reports, chain.addresses.suffix)
   try {
-    if (domain !== undefined) return await hostsOfDomain(chain, domain)
+    if (domain !== undefined) return await hostsOfDomain(chain, domain, host)
     return await (site === undefined ? sampleHosts(chain, suspects) : hostsOfSite(chain, site))
   } catch (error) {
     return asFault(error)

@@ -4,6 +4,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { sitesByName } from '../domains/early-certificates.ts'
 import { hostOf } from '../domains/guard-domain.ts'
@@ -19,8 +20,10 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 export interface Target {
   readonly host: string
   readonly site?: string | undefined
-  /** The host is visited only if DNS leads to an edge. */
+  /** The host is visited only if it resolves to an edge. */
   readonly isGuess?: boolean
+  /** Set if the site has no live version. */
+  readonly isOffline?: boolean
 }
 
 export interface ChosenDomain {
@@ -29,8 +32,6 @@ export interface ChosenDomain {
     readonly site: string | undefined
     /** The hosts that show a site, if the records were read. */
     readonly hosts?: readonly Target[] | undefined
-    /** The hosts that would show the site of the claim, if it had a live version. */
-    readonly offlineHosts?: readonly string[]
   })[]
 }
 
@@ -71,6 +72,8 @@ export function targetsOf(chosen: ChosenDomain, namedHost?: string): Target[] {
 const sitesMax = 8
 /** Maximum domains that an edge looks up for one caller at once. */
 const domainsMax = 16
+/** Domains of a sample whose records are read. Each costs a download of its zone. */
+const zonesMax = 4
 
 /** Returns the hosts for which an edge reports a problem. */
 export function suspectsIn(reports: readonly EdgeReport[], suffix: string): string[] {
@@ -91,17 +94,14 @@ export async function sampleHosts(chain: OpenChain, suspects: readonly string[])
   const labels = sample(team.labels(), 2 * sitesMax, label => isSuspect(`${label}.${chain.addresses.suffix}`))
   const claims = Map.groupBy(team.readableClaims(), ({ name }) => name)
   const names = sample([...claims.keys()], domainsMax, isSuspect)
-  const ofDomains = names.flatMap(name => claims.get(name)!.flatMap(({ site }) => team.labelOf(site) ?? []))
-  const published = await publishedAmong(chain, [...labels, ...ofDomains])
-  const domains = names.map(domain => ({
-    domain,
-    claims: claims.get(domain)!.map(({ token, owner, isAdded, site }) => ({
-      token,
-      owner,
-      isAdded,
-      site: published.find(label => label === team.labelOf(site)),
-    })),
-  }))
+  const chooseIn = async (domain: string, i: number): Promise<ChosenDomain> => {
+    const claimed = claims.get(domain)!.map(claim => ({ claim, label: team.labelOf(claim.site) }))
+    return { domain, claims: await inBatches(claimed, one => claimWithTargets(chain, one, i < zonesMax)) }
+  }
+  const [published, domains] = await Promise.all([
+    publishedAmong(chain, labels),
+    Promise.all(names.map(chooseIn)),
+  ])
   const sites = labels.filter(label => published.includes(label)).slice(0, sitesMax)
   return { sites, domains, domainCount: claims.size }
 }
@@ -126,11 +126,25 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
 }
 
 /** Faults of the chain. */
-export async function hostsOfDomain(chain: OpenChain, domain: string): Promise<ChosenHosts> {
-  const claims = await inBatches(await listClaims(chain, domain), async claimed =>
-    claimWithHosts(chain, claimed, await readSets(chain, claimed).catch(withoutFault)),
+export async function hostsOfDomain(chain: OpenChain, domain: string, host?: string): Promise<ChosenHosts> {
+  const claims = await inBatches(await listClaims(chain, domain), one =>
+    claimWithTargets(chain, one, true, host),
   )
   return { sites: [], domains: [{ domain, claims }], domainCount: 1 }
+}
+
+/** Keeps only the hosts that will be visited, and marks those whose site is offline. Faults of the chain. */
+async function claimWithTargets(chain: OpenChain, claimed: Claimed, readsZone: boolean, namedHost?: string) {
+  const domain = claimed.claim.name
+  const sets = readsZone ? await readSets(chain, claimed).catch(withoutFault) : undefined
+  const claim = await claimWithHosts(chain, claimed, sets)
+  const hosts = claim.hosts ?? [{ host: domain, site: claimed.label, isGuess: claim.site === undefined }]
+  const targets = targetsOf({ domain, claims: [{ ...claim, hosts }] }, namedHost).filter(({ site }) => site)
+  const live = await publishedAmong(
+    chain,
+    targets.map(({ site }) => site!),
+  )
+  return { ...claim, hosts: targets.map(one => ({ ...one, isOffline: !live.includes(one.site!) })) }
 }
 
 /** `sets` is undefined for a caller who may not read the records. Faults of the chain. */
@@ -140,22 +154,22 @@ export async function claimWithHosts(
   sets: readonly RecordSet[] | undefined,
 ): Promise<ChosenDomain['claims'][number]> {
   const [site] = await publishedAmong(chain, label === undefined ? [] : [label])
-  const all = [...sitesByName(claim.name, sets ?? [])]
+  const hosts = [...sitesByName(claim.name, sets ?? [])]
     // The owner may have removed the `www` that the claim implies.
     .map(([name, shown]) => ({
       host: hostOf(name, claim.name),
       site: shown ?? site,
       isGuess: !shown && name !== '@',
     }))
-    .filter(({ host }) => !host.startsWith('*'))
-  const offlineHosts = all.flatMap(one => (label !== undefined && one.site === undefined ? one.host : []))
-  return { ...claim, site, hosts: sets && all.filter(one => one.site !== undefined), offlineHosts }
+    .filter(target => target.site !== undefined && !target.host.startsWith('*'))
+  return { ...claim, site, hosts: sets && hosts }
 }
 
 async function readSets(chain: OpenChain, { claim, label }: Claimed): Promise<readonly RecordSet[]> {
   const { log } = await openZone(chain, claim, chain.edges)
-  const file = () => fileOnChain(chain, chain.edges, label)
-  return (await servedRecords(claim.name, log, chain.edges, file)).sets
+  const onChain = () => fileOnChain(chain, chain.edges, label)
+  const { sets, file } = await servedRecords(claim.name, log, chain.edges, onChain)
+  return file === undefined ? [...sets, ...impliedRecords(log, label)] : sets
 }
 
 async function publishedAmong(

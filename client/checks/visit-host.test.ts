@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import type { FaultCode } from '../../base/fault.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { answerOf, type PageAnswer } from '../smoke-test/request-page.ts'
+import { verdictOf } from './verdict.ts'
 import { checkPages, receivedText } from './visit-host.ts'
 
 function hintsFor(...statuses: readonly number[]): string {
@@ -67,13 +68,11 @@ test('an API and a password pass, and the tick names their status', () => {
   )
 })
 
-test("the edge's own 404 for a site without a version is a warning", () => {
+test("the edge's own 404 for a site without a version fails its visitors", () => {
   const headers = { 'x-inxt-error': 'content/missing' }
   const page = answerOf({ failure: undefined, status: 404, headers, body: Buffer.alloc(0) })
-  assert.equal(
-    checkPages([visitOf('a.test', page)], () => false)[0]!.what,
-    'the site of a.test has no live version',
-  )
+  const { readers } = verdictOf(checkPages([visitOf('a.test', page)], () => false))
+  assert.deepEqual(readers, { state: 'failed', what: 'the site of a.test has no live version' })
 })
 
 test('a closed port is named once for all hosts', () => {

@@ -248,7 +248,7 @@ const siteHint = 'Check the origin, function or application of the site. `inxt l
 const offlineHint = 'Visitors get no page until you publish the site.'
 
 export const offlineResult = (host: string): CheckResult =>
-  warning('page', `the site of ${host} has no live version`, offlineHint)
+  visitorsFail('page', `the site of ${host} has no live version`, offlineHint)
 
 /** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]

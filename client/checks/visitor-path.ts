@@ -22,7 +22,7 @@ import {
 import { DomainParent, isInParent, lostResult, nameServersMax, parentText } from './domain-parent.ts'
 import { glueAdvice, glueChanges, staleAddresses } from './glue.ts'
 import { affecting, asWarning, leavingUnknown, listed, summarise, unknown, visitorsFail } from './verdict.ts'
-import { checkPages, hasLocalIssuer, offlineResult, receivedText } from './visit-host.ts'
+import { checkPages, hasLocalIssuer, receivedText } from './visit-host.ts'
 import type { NameServerAddress, Viewpoint } from './zone-path.ts'
 
 export interface VisitorPathOptions extends HostCheckOptions {
@@ -233,9 +233,6 @@ export class VisitorPath {
       )
     }
     const targets = targetsOf({ domain, claims: [claim] }, this.#options.namedHost)
-    // DNS lists no edge for these, so no visit would show it.
-    const offline = targets.filter(({ host }) => claim.offlineHosts?.includes(host))
-    this.#results.push(...offline.map(({ host }) => offlineResult(host)))
     await this.#checkZone(domain, targets, addresses, parent, hint)
   }
 

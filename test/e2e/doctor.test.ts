@@ -170,16 +170,25 @@ describe("doctor takes a visitor's way", { skip }, () => {
     await stopOrigin()
     await eachKindSays(host => `failed: ${host} has status 50\\d`)
     await domainCheckSays(/shop.added.com has status 50\d/)
+    assert.match(remarksIn(await doctor('')), /failed: shop.added.com has status 50\d/)
   })
 
   test('the site is offline', async () => {
     await lab.type('inxt unpublish app --yes')
-    assert.match(
-      remarksIn(await doctor('claimed.com')),
-      /warning: the site of claimed.com has no live version/,
-    )
-    const isSaid = async () => remarksIn(await doctor('added.com')).includes('shop.added.com')
-    await until('a remark on the SITE record', 20_000, async () => (await isSaid()) || undefined)
+    for (const [name, host] of kinds.slice(1)) {
+      const what = `the site of ${host} has no live version`
+      await until(what, 20_000, async () => (await doctor(name)).verdict.readers.what === what || undefined)
+      const { code, stdout } = await lab.try(`inxt doctor ${name} --roots ${privateRoot}`)
+      assert.match(stdout, RegExp(`Visitors fail: ${what}`))
+      assert.equal(code, 1)
+    }
+    assert.equal((await doctor('')).verdict.readers.state, 'ok')
+  })
+
+  test('a domain that only has DNS records needs no site', async () => {
+    await lab.type(`inxt domain dns set claimed.com @ A ${oldServer}`)
+    await lab.type('inxt domain dns remove claimed.com www SITE')
+    assert.equal(remarksIn(await doctor('claimed.com')), '')
   })
 
   test("the command for the iptables rules of Oracle's images opens the ports", async t => {
