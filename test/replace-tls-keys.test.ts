@@ -116,7 +116,7 @@ test('a validation that may have reached the removed server is explained, and a 
     const { authority, unfinishedAfter } = await openNetwork(refusal)
     authority.refuses = 'site3.test'
     const [text = ''] = await unfinishedAfter(7)
-    assert.match(text, /DNS still leads to the removed server\. Remove its records, wait/)
+    assert.match(text, /DNS still points to the removed server\. Remove its records, wait/)
     assert.ok(text.endsWith(`The authority reported: ${refusal.message}`), text)
     Object.assign(authority, { now: 600_000, refuses: '' })
     assert.deepEqual(await unfinishedAfter(7), [])

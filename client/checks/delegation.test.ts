@@ -100,7 +100,7 @@ test('a parent zone at the edges needs glue, and no records for the suffix', () 
   }
   const live = ['192.0.2.2', '192.0.2.3']
   assert.match(resultOf([1, 2], live), /^ok/)
-  assert.match(resultOf([1, 1], []), /^warning: the glue of example\.com leads to only one/)
+  assert.match(resultOf([1, 1], []), /^warning: the glue of example\.com points to only one/)
   assert.match(
     resultOf([1, 1], live),
     /^failed: .* no edge that answers.*registrar of example\.com, change a\.ns/,

@@ -171,7 +171,7 @@ function compareGlue(
   // An outage is no reason to change glue, unless no other edge can be found.
   const glue = glueChanges({ name: domain, token }, servers, isCutOff ? answering : edges, suffix)
   const isDown = isCutOff && servers.some(server => leadsTo(edges, server))
-  const fault = isDown ? 'leads to no edge that answers' : glueFault(glue, edges)
+  const fault = isDown ? 'points to no edge that answers' : glueFault(glue, edges)
   const ownParent = { domain, glue, ...((isCutOff || glue.length > 0) && { fault }) }
   return { missing: [], outdated: [], isCutOff, ownParent }
 }

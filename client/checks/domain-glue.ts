@@ -94,7 +94,7 @@ export async function cutOffSuffix(
   if ((await listEdges(chain)).some(({ addresses }) => addresses.some(one => glue.includes(one))))
     return undefined
   return (
-    `resolvers cannot find the name servers, because the glue of ${top.name} leads to no edge: ` +
+    `resolvers cannot find the name servers, because the glue of ${top.name} points to no edge: ` +
     `\`inxt domain check ${top.name}\` prints the addresses`
   )
 }

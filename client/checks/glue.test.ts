@@ -112,5 +112,5 @@ test('the check of another domain of the registry compares its referral with the
   }
   assert.deepEqual([check(), check([2], [3]), check([3], [2])], ['|', '|', '|'])
   assert.match(check([1], [3]), /no edge \(192\.0\.2\.1\): at the registrar of example\.com, change a\..*\|$/)
-  assert.match(check([2], [2]), /^\|the referral of the registry leads to only one of the edges/)
+  assert.match(check([2], [2]), /^\|the referral of the registry points to only one of the edges/)
 })

@@ -84,7 +84,7 @@ export class VisitorPath {
             : notChecked('CAA', 'this machine cannot reach the root servers'),
         )
     if ((needsPage || namedHost !== undefined) && visits.length === 0)
-      pages.push(unknown('readers', 'page', 'not checked: DNS leads to no edge that this machine knows', ''))
+      pages.push(unknown('readers', 'page', 'not checked: DNS returns no address of a known edge', ''))
     const all = [
       ...this.#results,
       ...this.#hosts.results,

@@ -17,7 +17,7 @@ const idleRoundsMax = 3
 /** A challenge that reached no server, or one without the answer (RFC 8555 §6.7). */
 const failedValidation = /-01: .*:acme:error:(connection|dns|incorrectResponse|tls|unauthorized)\b/
 const validationAdvice =
-  'the certificate authority could not validate the host. That happens while DNS still leads to the removed server. ' +
+  'the certificate authority could not validate the host. That happens while DNS still points to the removed server. ' +
   'Remove its records, wait until their TTL has passed, and run the command again. The authority reported'
 
 const idsOf = (keys: readonly Key[]): Set<string> => new Set(keys.map(({ id }) => id))

@@ -13,7 +13,7 @@ import { printWarning } from '../../terminal.ts'
 const askedMax = 13
 const answerMs = 3000
 
-/** Fault input/invalid if the parent zone names edges, whether or not they run. */
+/** Fault input/invalid if the parent zone delegates to edges, whether or not they run. */
 export async function requireNoNetwork(suffix: string, settings: Settings): Promise<void> {
   const roots = settings['domains.roots'].split(',')
   const found = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 }).find(suffix)
@@ -39,11 +39,11 @@ function rivalFault(suffix: string, named: readonly string[], running: readonly 
       ? 'If one of its servers is left, start it. Otherwise restore a backup here with `sudo inxt edge restore FILE`.'
       : `Run \`sudo inxt network invite edge\` on ${other}, and \`sudo inxt edge join INVITATION\` here. ` +
         `If the sequencer is gone, first run \`sudo inxt network take-over\` on ${other}.`
-  const state = other === undefined ? 'None answers' : `${other} answers`
+  const state = other === undefined ? 'None of them answers' : `${other} answers`
   return new Fault('input/invalid', `the network ${suffix} already exists`, {
     meaning:
-      `Its parent zone names edges at ${named.join(', ') || 'no address'}. ${state}. ` +
-      'A second network would deny all its sites. Nothing was changed.',
+      `The parent zone delegates it to edges (${named.join(', ') || 'without IPv4 glue'}). ${state}. ` +
+      'A second network would answer NXDOMAIN for its sites. Nothing was changed.',
     hint: `${way} To abandon that network and start with an empty one, add --found-anew.`,
   })
 }

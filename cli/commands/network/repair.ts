@@ -18,12 +18,12 @@ export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }):
   // Prompt on standard error, so that the question also appears with --json.
   const { line } = createTerminal(process.stderr)
   line(
-    `\n  This edge discards its blocks from number ${split.from} on, and takes the chain of ${split.edge}.`,
+    `\n  This edge will discard block ${split.from} and all later ones, and copy the chain from ${split.edge}.`,
   )
   line(
     split.changes.length === 0
-      ? '  These blocks change no name, domain or member.'
-      : `  These changes are lost:\n\n${split.changes.map(change => `    ${change}`).join('\n')}`,
+      ? '  These blocks contain no changes to names, domains or members.'
+      : `  These changes will be lost:\n\n${split.changes.map(change => `    ${change}`).join('\n')}`,
   )
   line()
   await requireConsent(options.yes)
@@ -32,7 +32,7 @@ export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }):
   createTerminal().line(
     file === undefined
       ? '  The split has already been resolved. Nothing was changed.\n'
-      : `  This edge has the chain of ${split.edge} now. Make the lost changes again.\n` +
+      : `  This edge is now in sync with ${split.edge}. Make the lost changes again.\n` +
           `  The discarded blocks are in ${file}\n`,
   )
 }

@@ -183,7 +183,7 @@ async function upgradeService(
   const applications = before ? await runningApplications(service.data, readApplication) : []
   const pages =
     before && !options.skipTrial
-      ? await step('the pages of its sites are loaded', async () =>
+      ? await step('pages are fetched for the smoke test', async () =>
           EdgePages.load(await visitsToEdge(own, service.data, settings), {
             hasApplications: applications.length > 0,
             onWarning: printWarning,

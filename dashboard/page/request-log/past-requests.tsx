@@ -82,7 +82,7 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
             ) : (
               <>
                 <Warnings texts={notes.length > 0 ? [notes.join('\n')] : []} />
-                {!first && <Empty title="The log has no such request" />}
+                {!first && <Empty title="The log has no matching request" />}
               </>
             )
           }

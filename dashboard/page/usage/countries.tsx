@@ -11,7 +11,8 @@ import { WorldMap } from './world-map.tsx'
 
 const heads = ['Country and edge', 'Requests:number optional', 'Share:number', 'Round trip:number']
 const method =
-  'An edge counts a country after five addresses on a day. Round trips are medians of the last weeks, over all sites.'
+  'An edge lists a country once it has seen five IP addresses from it in a day. ' +
+  'Round-trip times cover recent weeks and all sites.'
 const countriesShown = 8
 const regions = new Intl.DisplayNames('en', { type: 'region' })
 

@@ -8,8 +8,9 @@ import { numberText } from '../format-text.ts'
 
 const heads = ['Day', 'Visitors:number', 'Page views:number', 'Bots:number', 'Top referrer:optional']
 const method =
-  'A visitor is an address with a browser, counted once a day to within about 2 %, without a script or a cookie. ' +
-  'A page view is an HTML page sent to a visitor. Bots are known by their User-Agent; the share is of all pages sent.'
+  'Visitors are estimated from IP address and browser, once a day and to within about 2 %, ' +
+  'without a script or a cookie. A page view is an HTML page sent to a visitor. ' +
+  'Bots are detected by User-Agent, and shown as a share of all pages.'
 
 export function Visitors({ statistics: { days, referrers } }: { readonly statistics: SiteStatistics }) {
   const shown = days.slice(days.findIndex(({ requests }) => requests > 0)).reverse()
