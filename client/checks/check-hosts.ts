@@ -83,11 +83,8 @@ export class HostCheck {
     return answers
   }
 
-  async #visit(
-    { host, site, isGuess, isOffline }: Target,
-    zone: ZoneAnswers,
-    recordsHint?: string,
-  ): Promise<Visit[]> {
+  async #visit(target: Target, zone: ZoneAnswers, recordsHint?: string): Promise<Visit[]> {
+    const { host, site, isGuess, isOffline } = target
     const { edges, serving, helper, needsPage, suffix, namedDomain } = this.#options
     const answers = zone.hosts.get(host) ?? []
     const named = answers.flatMap(({ addresses }) => addresses)
@@ -95,10 +92,9 @@ export class HostCheck {
     // Unpublishing a site is no fault of the network.
     if (isOffline && namedDomain === undefined) return []
     if (isOffline && named.length === 0) {
-      // Without its records, the domain may as well be meant for mail only.
-      this.results.push(
-        isGuess ? leavingUnknown('readers', asWarning(offlineResult(host))) : offlineResult(host),
-      )
+      const result = offlineResult(host)
+      // If its records could not be read, the domain may be meant for mail only.
+      this.results.push(isGuess ? leavingUnknown('readers', asWarning(result)) : result)
       return []
     }
     if (isGuess && at(named).length === 0) return []

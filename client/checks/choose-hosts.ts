@@ -140,10 +140,8 @@ async function claimWithTargets(chain: OpenChain, claimed: Claimed, readsZone: b
   const claim = await claimWithHosts(chain, claimed, sets)
   const hosts = claim.hosts ?? [{ host: domain, site: claimed.label, isGuess: claim.site === undefined }]
   const targets = targetsOf({ domain, claims: [{ ...claim, hosts }] }, namedHost).filter(({ site }) => site)
-  const live = await publishedAmong(
-    chain,
-    targets.map(({ site }) => site!),
-  )
+  const sites = targets.map(({ site }) => site!)
+  const live = await publishedAmong(chain, sites)
   return { ...claim, hosts: targets.map(one => ({ ...one, isOffline: !live.includes(one.site!) })) }
 }
 

@@ -94,7 +94,7 @@ test('the check of a domain names wrong glue with its replacement, and does not 
   const stale = check(pairWith([1], [1]))
   assert.match(stale.problems.join(), /no edge \(192\.0\.2\.1\).*change a\.ns\S+ from 192\.0\.2\.1 to/)
   assert.deepEqual(stale.addresses.toSorted(), ['192.0.2.2', '192.0.2.3'])
-  assert.match(check(pairWith([2], [2])).problems.join(), /only one of the edges/)
+  assert.match(check(pairWith([2], [2])).problems.join(), /only one edge/)
   assert.deepEqual(check(pairWith([2], [2]), 'other.com').problems, [])
 })
 
@@ -112,5 +112,5 @@ test('the check of another domain of the registry compares its referral with the
   }
   assert.deepEqual([check(), check([2], [3]), check([3], [2])], ['|', '|', '|'])
   assert.match(check([1], [3]), /no edge \(192\.0\.2\.1\): at the registrar of example\.com, change a\..*\|$/)
-  assert.match(check([2], [2]), /^\|the referral of the registry points to only one of the edges/)
+  assert.match(check([2], [2]), /^\|the referral of the registry points to only one edge/)
 })

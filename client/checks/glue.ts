@@ -117,9 +117,7 @@ export function staleAddresses({ present }: GlueChange, edges: readonly Pick<Edg
 export function glueFault(changes: readonly GlueChange[], edges: readonly Pick<Edge, 'addresses'>[]): string {
   const stale = changes.flatMap(change => staleAddresses(change, edges))
   if (stale.length > 0) return `has addresses of no edge (${[...new Set(stale)].join(', ')})`
-  return changes.some(({ present }) => present.length === 0)
-    ? 'is missing'
-    : 'points to only one of the edges'
+  return changes.some(({ present }) => present.length === 0) ? 'is missing' : 'points to only one edge'
 }
 
 const isSame = (a: readonly string[], b: readonly string[]): boolean =>

@@ -61,9 +61,7 @@ export async function deviceRevoke(
   if (keys.length > 0) line(`  So are the keys that it created: ${keys.join(', ')}.`)
   if (!keepsLinked && linkedDevices.length > 0)
     line(`  So are the devices that it linked: ${linkedDevices.join(', ')}.`)
-  line(
-    '  Its previews, invitations, Redis passwords, service registrations and DNS keys are no longer valid.',
-  )
+  line('  Its previews, invitations, Redis passwords, service registrations and DNS keys are revoked too.')
   line(`  If it was stolen, check what it changed with \`inxt network history ${id}\`.`)
   line('  Changes of rules and secrets appear only in `inxt network history SITE`.\n')
 }
