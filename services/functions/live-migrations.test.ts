@@ -106,6 +106,20 @@ test('edges finish a deployment without a visitor, and a first query does not ov
   assert.equal(await visited.visit('bad'), 0)
 })
 
+test('a publication creates no store for a site without data', async () => {
+  const shop = new Shop()
+  const spaces: string[] = []
+  shop.target.access = createSiteDatabases(
+    space => {
+      spaces.push(space)
+      return edge!.internalKeysOf(space)
+    },
+    () => 0,
+  )('unused', false)
+  await shop.edge.afterPublication({ label, root: 'good' })
+  assert.equal(await edge!.internalKeysOf(spaces[0]!).exists(), false)
+})
+
 test('the live version never repeats an undone migration, but a deployment after its restore point does', async () => {
   const shop = await Shop.withOneOrder()
   await shop.deploy('bad')

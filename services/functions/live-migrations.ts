@@ -35,7 +35,8 @@ export class LiveMigrations {
   async afterPublication(version: FunctionVersion): Promise<void> {
     const target = this.#sources.targetOf(version.label)
     for (const database of await this.#sources.migrationsOf(version)) {
-      if (!database.migratesLive) continue
+      // A plan would create the store of a site without data, and make this edge its home.
+      if (!database.migratesLive || (await target.access.list()).length === 0) continue
       const { pending, isDue: isEmpty } = await planMigrations(database, 'if-empty', target)
       if (pending.length === 0 || isEmpty) continue
       if (await this.#isUnfinished(version, database, pending))
