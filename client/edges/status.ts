@@ -70,6 +70,16 @@ export async function edgeReports<Edge extends EdgeEndpoint = NetworkEdge>({
   return await Promise.all([...pending].map(ask))
 }
 
+/** Returns the edge that reports its status first, or undefined if none does. */
+export async function quickestEdge(edges: readonly NetworkEdge[]): Promise<NetworkEdge | undefined> {
+  const others = new AbortController()
+  const request = { timeoutMs, signal: others.signal }
+  const asked = edges.map(edge => callEdge(edge, edgeApi.status, request).then(() => edge))
+  const quickest = await Promise.any(asked).catch(() => undefined)
+  others.abort()
+  return quickest
+}
+
 /** The fault of a request that is not sent to a dead edge. */
 export const deadFault = (): Fault =>
   new Fault('net/unreachable', 'the other edges have lost contact with it')

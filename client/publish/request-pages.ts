@@ -4,7 +4,7 @@ import { atBrowserPorts } from '../../base/browser-ports.ts'
 import type { CheckResult } from '../checks/check-result.ts'
 import { type FrontFault, findFrontFault, hasNoFront } from '../checks/front-fault.ts'
 import { checkFunctionRuntime } from '../checks/function-runtime.ts'
-import { edgeReports } from '../edges/status.ts'
+import { edgeReports, quickestEdge } from '../edges/status.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
 import type { Publication, PublishRequest } from './publish.ts'
@@ -18,21 +18,37 @@ export interface RequestedPages {
 }
 
 type Version = Pick<Publication, 'urls' | 'holders' | 'serverCode'> &
-  Partial<Pick<Publication, 'unnamedEdges'>>
+  Partial<Pick<Publication, 'unnamedEdges'>> & {
+    /** Addresses of the edges that serve the version as the live one. */
+    readonly liveAt?: ReadonlySet<string>
+  }
 
-/** An edge that stores the version is asked, so that no other one fetches the site for these requests. */
-export async function requestPages(
-  { network }: PublishRequest,
-  { urls: [url], holders, serverCode, unnamedEdges = [] }: Version,
-): Promise<RequestedPages> {
-  const holder = holders.find(address => !unnamedEdges.includes(address)) ?? holders[0]
-  const edge = network.edges.find(({ address }) => address === holder)
+export async function requestPages({ network }: PublishRequest, version: Version): Promise<RequestedPages> {
+  const { serverCode } = version
+  const url = version.urls[0]
+  const edge = await edgeToAsk(network.edges, version)
   if (edge === undefined || url === undefined) return {}
   const { hostname, search } = new URL(url)
   const startPage = await requestPage(edge, hostname, '/', search.slice(1))
   const noRuntime = serverCode && (await findNoRuntime(network.edges, edge))
   const guardedPage = serverCode?.guardedPath === '/' && { path: '/', ...startPage }
   return { startPage, ...(guardedPage && { guardedPage }), ...(noRuntime && { noRuntime }) }
+}
+
+/**
+ * Returns an edge that stores the version, so that no other one fetches the site for this request. A live function may
+ * make its edge the site's home edge, so that is the one which answers the publisher first.
+ */
+async function edgeToAsk(all: readonly NetworkEdge[], version: Version): Promise<NetworkEdge | undefined> {
+  const { holders, serverCode, liveAt, unnamedEdges = [] } = version
+  const holder = holders.find(address => !unnamedEdges.includes(address)) ?? holders[0]
+  const candidates = serverCode ? all.filter(({ address }) => liveAt?.has(address)) : []
+  return (await quickestEdge(candidates)) ?? all.find(({ address }) => address === holder)
+}
+
+export function servingAddresses(done: Publication): Set<string> {
+  const addresses = new Set(done.edges.map(({ address }) => address))
+  return addresses.difference(new Set([...done.refusedBy, ...done.unnamedEdges]))
 }
 
 /** Asks one edge first, so that a dead one delays no publication in a network that runs functions. */
@@ -55,14 +71,12 @@ export function watchFronts({ network }: PublishRequest): (done: Publication) =>
     const edge = network.edges[i]!
     return { edge, front, isAbsent: hasNoFront(edge, front, network.suffix) }
   })
-  return async ({ name, edges, refusedBy, unnamedEdges }) => {
-    const serving = new Set(edges.map(({ address }) => address)).difference(
-      new Set([...refusedBy, ...unnamedEdges]),
-    )
+  return async done => {
+    const serving = servingAddresses(done)
     const found = fronts.map(async ({ edge, front, isAbsent }) => {
       const { address } = front
       if (!serving.has(address) || (await isAbsent)) return []
-      const fault = await findFrontFault(edge, front, name, network.suffix)
+      const fault = await findFrontFault(edge, front, done.name, network.suffix)
       return fault ? { address, fault } : []
     })
     return (await Promise.all(found)).flat()

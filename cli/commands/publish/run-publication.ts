@@ -15,7 +15,12 @@ import {
   publishPrepared,
 } from '../../../client/publish/prepared-site.ts'
 import type { Publication } from '../../../client/publish/publish.ts'
-import { type RequestedPages, requestPages, watchFronts } from '../../../client/publish/request-pages.ts'
+import {
+  type RequestedPages,
+  requestPages,
+  servingAddresses,
+  watchFronts,
+} from '../../../client/publish/request-pages.ts'
 import { browserUrl } from '../../../client/publish/site-urls.ts'
 import { canBeIncluded, isWorthNoting, skipText } from '../../../content/io/scan-folder.ts'
 import { markFailed } from '../../standard-streams.ts'
@@ -65,7 +70,8 @@ export class PublishCommand {
     const receiptFile = await keepReceipts(done, network.suffix)
     const faultyFronts = await findFaultyFronts(done)
     const unnamedEdges = [...done.unnamedEdges, ...faultyFronts.map(({ address }) => address)]
-    const pages = await requestPages(this.#request, { ...done, unnamedEdges })
+    const liveAt = servingAddresses({ ...done, unnamedEdges })
+    const pages = await requestPages(this.#request, { ...done, unnamedEdges, liveAt })
     if ((await addressesOf(network)).contracts.EdgePayments !== undefined) {
       const { dwindlingWarnings } = await import('../../../client/publish/edge-warnings.ts')
       const found = await Promise.all([
