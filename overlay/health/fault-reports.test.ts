@@ -21,6 +21,10 @@ function createNetwork(count: number) {
     reports: 0,
     edges,
     start,
+    /** Lets an edge leave gossip, and go on serving. */
+    leave(peer: string): void {
+      members = members.filter(one => one !== peer)
+    },
     /** Stops edges so that they keep their verdicts, and the others notice their absence. */
     stop(...peers: string[]): void {
       for (const peer of peers) saved.set(peer, edges.get(peer)!.save(edges.get(peer)!.verdicts()))
@@ -162,6 +166,21 @@ test('a verdict lasts through the restart of the faulty edge, of a juror, and of
             network.assertVerdicts({ e11: faults })
           }
         }
+})
+
+test('and through a long wait between leaving DNS and stopping', async () => {
+  for (const faults of lastingFaults)
+    for (const count of [3, 5])
+      for (const restarted of ['e11', 'e10']) {
+        const network = await networkWith(count, faults)
+        network.leave(restarted)
+        await network.pass(200)
+        network.assertVerdicts({ e11: faults })
+        network.stop(restarted)
+        network.start(restarted)
+        await network.pass(1)
+        network.assertVerdicts({ e11: faults })
+      }
 })
 
 test('an edge that was repaired while it or a juror was stopped returns within seconds', async () => {

@@ -220,10 +220,12 @@ export class FaultReports {
       // An edge that is alive and no member has given up the address that was probed.
       if (this.#alive().has(peer) || now - since > absentMs) this.#absent.delete(peer)
     }
+    // An edge that has left gets no reports, and may serve for longer than they last.
+    const hasLeft = this.#absent.has(this.#options.self)
     for (const [peer, received] of this.#received) {
-      if (members.has(peer)) continue
-      if (!this.#absent.has(peer)) this.#received.delete(peer)
-      else if (now < received.expiresAt) received.expiresAt = now + assumedMs
+      const isAbsent = this.#absent.has(peer)
+      if (!members.has(peer) && !isAbsent) this.#received.delete(peer)
+      else if ((hasLeft || isAbsent) && now < received.expiresAt) received.expiresAt = now + assumedMs
     }
   }
 
