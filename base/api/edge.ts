@@ -359,6 +359,7 @@ const candidate = v.object({
   peer: v.string(),
   isChosen: v.boolean(),
   reason: about(v.string(), 'Why the edge was chosen or left out, such as `nearest` or `overloaded`.'),
+  isTried: about(v.optional(v.boolean()), 'Whether a few answers return the edge, so that it is measured.'),
   share: about(
     v.optional(v.number()),
     'The part of its usual answers that the edge gets for this site: 1 if healthy, 0 if DNS leaves it out.',

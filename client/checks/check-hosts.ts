@@ -2,6 +2,7 @@
 // each edge that DNS names (visit-host.ts). `inxt doctor` and `inxt domain check` share it.
 
 import { edgeApi } from '../../base/api/edge.ts'
+import { mayBeNamed } from '../../base/api/selection-reasons.ts'
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -38,8 +39,6 @@ export const localHint =
   'The local authority issues only for the suffix. Set certificates.authority to an ACME directory on the servers.'
 
 export const edgesMax = 8
-/** Reasons that still let DNS return an edge to other clients or at other times. */
-const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 
 /** A parent zone can delegate only to port 53. */
 export const isPublicNetwork = (edges: readonly NetworkEdge[]): boolean =>
@@ -101,10 +100,7 @@ export class HostCheck {
     const call = { query: { name: site ? `${site}.${suffix}` : host }, timeoutMs: 2000 }
     const { candidates = [] } =
       (helper && (await callEdge(helper, edgeApi.why, call).catch(withoutFault))) ?? {}
-    const willing = candidates.filter(
-      ({ isChosen, reason, share = 1 }) =>
-        isChosen || namedElsewhere.includes(reason) || (share > 0 && share < 1),
-    )
+    const willing = candidates.filter(mayBeNamed)
     const isRefused =
       willing.length === 0 && candidates.some(({ reason }) => reason === 'refused by its operator')
     if (isRefused && !needsPage) return []

@@ -199,6 +199,15 @@ function markLoops(visits: readonly Visit[]): Visit[] {
 }
 
 /** Says what the edges send, if `checkPages` finds no fault. */
+export function sentText(visits: readonly Visit[], edges: readonly { address: string }[]): string {
+  const others = edges.flatMap(({ address }) =>
+    visits.some(({ edge, page }) => edge.address === address && page?.status) ? [] : address,
+  )
+  const count = edges.length - others.length
+  if (others.length === 0) return `${count} of ${count} edges send ${receivedText(visits)}`
+  return `all checked edges send ${receivedText(visits)}; not checked: ${listed(others)}`
+}
+
 export function receivedText(visits: readonly Visit[]): string {
   const answered = visits.filter(({ page }) => page?.status).sort((a, b) => a.page!.status! - b.page!.status!)
   const kinds = Map.groupBy(answered, ({ page }) =>

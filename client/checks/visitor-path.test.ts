@@ -15,10 +15,11 @@ const candidates = addresses.map(address => ({ ...choice, address, peer: address
 const why = { name: 'shop.inxt', client: '127.0.0.0/24', source: 'map', addresses, candidates }
 
 /** Both edges serve the site, but the second is closed. DNS names only the first for the domain. */
-async function failuresWith(lists: readonly object[]): Promise<string[]> {
+async function checksWith(lists: readonly object[], second: object = {}) {
+  const answer = { ...why, candidates: [candidates[0], { ...candidates[1], ...second }] }
   await using server = createServer(({ url }, response) => {
     response.writeHead(200, { 'content-type': 'application/json', connection: 'close' })
-    response.end(JSON.stringify(url!.startsWith('/inxt/why') ? why : { lists, edges: [] }))
+    response.end(JSON.stringify(url!.startsWith('/inxt/why') ? answer : { lists, edges: [] }))
   })
   await once(server.listen(0, addresses[0]), 'listening')
   const ports = {
@@ -39,8 +40,30 @@ async function failuresWith(lists: readonly object[]): Promise<string[]> {
   const reader = new VisitorPath({ ...network, needsPage: false, viewpoint: { roots: [] }, path })
   const domains = [{ domain, claims: [{ token: 'abc', owner: '0xme', site: 'shop' }] }]
   const { checks } = await reader.check({ sites: [], domains, domainCount: 1 }, undefined)
-  return checks.filter(({ state }) => state === 'failed').map(({ what }) => what)
+  return checks
 }
+
+async function failuresWith(...what: Parameters<typeof checksWith>): Promise<string[]> {
+  return (await checksWith(...what)).filter(({ state }) => state === 'failed').map(({ what }) => what)
+}
+
+test('an edge that DNS may return to other clients is visited, also for an unknown reason', async () => {
+  for (const reason of ['farther', 'takes turns', 'overloaded', 'a reason of a later release'])
+    assert.match(`${await failuresWith([], { isChosen: false, reason, share: 1 })}`, /127\.0\.0\.2/, reason)
+})
+
+test('the tick for the page does not count an edge that was not visited, and names it', async () => {
+  for (const second of [
+    { reason: 'not signed by the owner', share: 1 },
+    { reason: 'a reason of a later release', share: 0 },
+  ]) {
+    const checks = await checksWith([], { isChosen: false, ...second })
+    assert.deepEqual(
+      checks.filter(({ name }) => name === 'page').map(({ state, what }) => `${state}: ${what}`),
+      [`ok: all checked edges send the start page of ${domain}; not checked: 127.0.0.2`],
+    )
+  }
+})
 
 test('a domain with admitted edges is not visited at the other edges of its site', async () => {
   assert.match(`${await failuresWith([])}`, /127\.0\.0\.2/)

@@ -22,7 +22,7 @@ import {
 import { DomainParent, isInParent, lostResult, nameServersMax, parentText } from './domain-parent.ts'
 import { glueAdvice, glueChanges, staleAddresses } from './glue.ts'
 import { affecting, asWarning, leavingUnknown, listed, summarise, unknown, visitorsFail } from './verdict.ts'
-import { checkPages, hasLocalIssuer, receivedText } from './visit-host.ts'
+import { checkPages, hasLocalIssuer, sentText } from './visit-host.ts'
 import type { NameServerAddress, Viewpoint } from './zone-path.ts'
 
 export interface VisitorPathOptions extends HostCheckOptions {
@@ -95,7 +95,6 @@ export class VisitorPath {
     ]
     const named = (name: string): CheckResult[] => all.filter(result => result.name === name)
     const subjects = (name: string): string => listed(named(name).map(({ what }) => what))
-    const edgeCount = new Set(visits.map(({ edge }) => edge.address)).size
     const secured = listed(visits.flatMap(({ host, certificate }) => (certificate ? host : [])))
     const [expiry] = certificates.map(({ what }) => what).sort()
     const sample = domainCount > domains.length ? ` (a sample of ${domainCount} domains)` : ''
@@ -109,7 +108,7 @@ export class VisitorPath {
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: `no record forbids the certificates of ${subjects('CAA')}`,
       certificate: `valid for ${secured} at each edge; the first expires at ${expiry}`,
-      page: `${edgeCount} of ${edges.length} edges send ${receivedText(visits)}`,
+      page: sentText(visits, edges),
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
     return { checks, delegation: this.#delegation }

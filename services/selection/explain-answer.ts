@@ -4,6 +4,7 @@
 // area, so nothing is said about a single client (docs/internals/clients.md).
 
 import type { WhyResponse } from '../../base/api/edge.ts'
+import type { SelectionReason } from '../../base/api/selection-reasons.ts'
 import { Fault } from '../../base/fault.ts'
 import { placeOfCountry } from '../../base/geography/countries.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
@@ -23,32 +24,6 @@ import { shareOf } from '../reputation/edge-scores.ts'
 import type { EdgeReputation } from '../reputation/reputation.ts'
 import type { ClientDescription } from './choose-edges.ts'
 import type { EdgeSelector } from './select-edges.ts'
-
-/** Why an edge was chosen or left out. */
-type SelectionReason =
-  | 'nearest'
-  | 'fallback'
-  | 'shares load'
-  /** As near as the chosen edges, and named in other answers. */
-  | 'takes turns'
-  | 'tried in a few answers'
-  | 'farther'
-  | 'overloaded'
-  | 'operator map'
-  | 'not signed by the owner'
-  | 'not admitted by the owner'
-  | 'refused by its operator'
-  | 'cannot serve all of the site'
-  | 'excluded for its reputation'
-  | 'ports closed'
-  | 'fails its probes'
-  | 'fails or is stale for the site'
-  | 'not paid by the owner'
-  | 'wrong clock'
-  | 'behind the chain'
-  | 'smaller share for its reputation'
-  | 'starting'
-  | 'not alive'
 
 type Candidate = WhyResponse['candidates'][number]
 
@@ -119,6 +94,7 @@ export function explainAnswer(
       peer: edge.peer,
       isChosen,
       reason,
+      ...(description.choice.tried?.includes(edge) && { isTried: true }),
       share: admitted.has(edge.peer) ? shareOf(reputation.score) : 0,
       reputation,
       rttMs: rttMs && round(rttMs, 10),
@@ -189,7 +165,7 @@ function reasonOf(
     return choice.source === 'map' ? 'operator map' : choice.source === 'plan' ? 'shares load' : 'nearest'
   }
   if ((clients.loads.loadOf(edge.peer)?.load ?? 0) > overloaded) return 'overloaded'
-  if (!isPreferred) return choice.tried?.includes(edge) ? 'tried in a few answers' : 'farther'
+  if (!isPreferred) return 'farther'
   if (shareOf(reputationOf(edge.peer).score) < 1) return 'smaller share for its reputation'
   // An answer has edges of later bands only after all of the first one, unless the owner did not sign them.
   return named.some(other => !preferred.includes(other)) ? 'not signed by the owner' : 'takes turns'

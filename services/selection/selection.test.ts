@@ -260,6 +260,18 @@ describe('the explanation of an answer', () => {
     )
   })
 
+  test('gives a tried edge a reason for which commands of release 0.8.0 visit it', async () => {
+    const clients = await open({ serving: () => edges.slice(0, 4) })
+    const explain: EdgeSelector['explain'] = (...args) => {
+      const found = clients.explain(...args)
+      return { ...found, choice: { ...found.choice, tried: edges.slice(1, 3) } }
+    }
+    const options = { ...optionsFor(clients), clients: { explain, loads: clients.loads } }
+    const { candidates } = explainAnswer(options, 'site', '198.51.100.7')
+    const tried = candidates.filter(({ isTried, isChosen }) => isTried && !isChosen)
+    assert.deepEqual([...new Set(tried.map(({ reason }) => reason))], ['farther'])
+  })
+
   test('tells a withdrawal from a rule of the owner', async () => {
     const options = optionsFor(await open({ serving: () => edges.slice(0, 4) }))
     const none = {

@@ -53,7 +53,7 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
     candidates.map(candidate => [
       candidate.address,
       candidate.isChosen ? terminal.paint('green', 'yes') : 'no',
-      candidate.reason,
+      candidate.isTried ? `${candidate.reason}, tried in a few answers` : candidate.reason,
       distanceText(candidate),
       candidate.load === null ? '' : `${Math.round(100 * candidate.load)} %`,
       candidate.reputation.score.toFixed(2),
@@ -75,7 +75,7 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
 
 function distanceText({ rttMs, isMeasured }: Candidate): string {
   if (rttMs === null) return 'unknown'
-  return `${rttMs.toFixed(1)} ms${isMeasured ? ', measured' : ''}`
+  return `${rttMs.toFixed(1)} ms${isMeasured ? ', measured' : ', estimated'}`
 }
 
 function evidenceText({ reputation: { evidence } }: Candidate): string {

@@ -46,11 +46,13 @@ export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAn
       )}
       {answer && (
         <Table heads={[`Edge for ${answer.name.replace(/\.$/, '')}`, ...heads]}>
-          {answer.candidates.map(({ address, isChosen, reason, rttMs, load, reputation }) => (
+          {answer.candidates.map(({ address, isChosen, reason, rttMs, isMeasured, load, reputation }) => (
             <tr key={address}>
               <td>{address}</td>
               <td class={isChosen ? 'good' : ''}>{isChosen ? `yes, ${reason}` : `no, ${reason}`}</td>
-              <td class="number">{rttMs === null ? 'unknown' : msText(rttMs)}</td>
+              <td class="number">
+                {rttMs === null ? 'unknown' : `${msText(rttMs)}${isMeasured ? '' : ', estimated'}`}
+              </td>
               <td class="number optional">{load === null ? '' : `${Math.round(100 * load)} %`}</td>
               <td class="number optional">
                 {reputation.evidence.length === 0 ? 'new' : reputation.score.toFixed(2)}
