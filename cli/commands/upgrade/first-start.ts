@@ -10,6 +10,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { unlessMissing } from '../../../base/io/file.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { findProgram } from '../../../base/io/optional-packages.ts'
 import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { versionText } from '../../../base/io/version.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -205,17 +206,18 @@ export class Upgrade {
   async test(settings: Settings, status: () => EdgeStatus): Promise<void> {
     const { data, release, log, skipTrial } = this.#parts
     if (skipTrial) return
-    const { findFailure, warnOfPages } = await import('./test-first-start.ts')
+    const { findFailure, logPass, warnOfPages } = await import('./test-first-start.ts')
     const { visitsToEdge } = await import('./visits-to-edge.ts')
     const started = {
       settings,
       status,
+      hasRuntime: findProgram('workerd') !== undefined,
       log,
       targets: await visitsToEdge(ownEndpoint(settings), data, settings),
     }
     const what = await findFailure(started, this.earlierSandbox)
     if (what === undefined) {
-      log.info({ from: this.from, to: release }, 'the upgrade has passed its smoke test')
+      logPass(started, { from: this.from, to: release })
       warnOfPages(started, this.wayBack).catch(err => log.warn({ err }, 'the pages of sites were not loaded'))
       return
     }

@@ -3,7 +3,7 @@
 
 import { type EdgeStatus, probePath } from '../../../base/api/edge.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { findProgram } from '../../../base/io/optional-packages.ts'
+import { runtimeVersion, systemFolder } from '../../../base/io/optional-packages.ts'
 import { type PollRules, poll } from '../../../base/io/poll.ts'
 import { wildcardFor } from '../../../base/text/wildcard-names.ts'
 import { requestPage } from '../../../client/smoke-test/request-page.ts'
@@ -21,7 +21,9 @@ interface StartedEdge {
   readonly targets: readonly SmokeTarget[]
   readonly settings: Settings
   readonly status: () => EdgeStatus
-  readonly log: Pick<Log, 'warn'>
+  /** An installation by npm downloads workerd after its start. Its other sites must not wait for that. */
+  readonly hasRuntime: boolean
+  readonly log: Pick<Log, 'info' | 'warn'>
 }
 
 const hostsMax = 5
@@ -35,7 +37,7 @@ export async function findFailure(
   edge: StartedEdge,
   sandbox: EdgeStatus['sandbox'],
 ): Promise<string | undefined> {
-  const { targets, settings, status, log } = edge
+  const { targets, settings, status, hasRuntime, log } = edge
   for (const target of targets) {
     const failure = await lastingFailure(forAnswer, () => findSilence(target, status()))
     if (failure === undefined) continue
@@ -43,9 +45,17 @@ export async function findFailure(
     log.warn('the smoke test is skipped, because the edge expects the PROXY protocol from its own address')
     break
   }
-  // An installation by npm downloads the runtime at the first call of a function.
-  if (settings['functions.run'] === 'off' || findProgram('workerd') === undefined) return undefined
+  if (settings['functions.run'] === 'off' || !hasRuntime) return undefined
   return lastingFailure(forSandboxes, async () => sandboxRegression({ sandbox }, status()))
+}
+
+/** Logs the result of a test without a failure. */
+export function logPass({ settings, hasRuntime, log }: StartedEdge, releases: { from: string; to: string }) {
+  if (settings['functions.run'] === 'off' || hasRuntime)
+    return log.info(releases, 'the upgrade has passed its smoke test')
+  const what = `functions and stores were not tested, and do not work until workerd ${runtimeVersion} is installed`
+  const hint = `If the edge cannot download it with npm, copy it into ${systemFolder}: see docs/reference/operations.md.`
+  log.warn({ ...releases, what, hint }, 'the upgrade has passed its smoke test only in part')
 }
 
 async function lastingFailure(rules: PollRules, find: () => Promise<string | undefined>) {
