@@ -7,6 +7,7 @@ import { isIPv4 } from 'node:net'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
+import { mayBeNamed } from '../../base/api/selection-reasons.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -36,6 +37,7 @@ export interface AdmittedEdges {
 }
 
 const timeoutMs = 5000
+const sparesMax = 2
 
 /**
  * `zone` is the CID of the owner's zone, undefined without one; `live` are edges to ask. Faults: net/unreachable,
@@ -100,11 +102,13 @@ export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string)
   return { zone, addresses: await read(addressesFileName) }
 }
 
-/** The addresses that DNS answers name for a site, by the first edge that answers. */
-async function edgesInDns(live: readonly NetworkEdge[], host: string): Promise<readonly string[]> {
+/** The addresses in a DNS answer for a site, then some that other clients get: the only one may just have died. */
+export async function edgesInDns(live: readonly NetworkEdge[], host: string): Promise<readonly string[]> {
   try {
     const call = { query: { name: host }, timeoutMs }
-    return (await askInTurn(live, edge => callEdge(edge, edgeApi.why, call))).addresses
+    const { addresses, candidates } = await askInTurn(live, edge => callEdge(edge, edgeApi.why, call))
+    const others = addresses.length === 0 ? [] : candidates.filter(one => !one.isChosen && mayBeNamed(one))
+    return [...addresses, ...others.slice(0, sparesMax).map(({ address }) => address)]
   } catch (error) {
     if (isFault(error, 'name/invalid') || isEdgeFailure(error)) return []
     throw error
