@@ -172,6 +172,18 @@ test('a partner that an edge cannot update is a warning, and a healthy one is no
   assert.deepEqual(warnings(true), ['a partner cannot be updated, so it has an older state'])
 })
 
+test('an edge that leaves DNS before a stop is not taken for one behind a firewall', () => {
+  const lineWith = (standing: string) => {
+    const reports = reportsOf({}, {}).map(({ edge, status }) => {
+      const members = [{ ...status!.members[0]!, host: edge.address, standing }]
+      return { edge, status: { ...status!, members, serving: ['192.0.2.1'] } }
+    })
+    return checkEdges(reports, false).find(({ what }) => what.includes('192.0.2.2'))?.what
+  }
+  assert.equal(lineWith('left'), 'DNS does not list 192.0.2.2: it is stopping')
+  assert.match(`${lineWith('alive')}`, /no other edge gets its gossip/)
+})
+
 test('in an open network, only its operator is told to repair a server', () => {
   const [silent] = checkEdges(reportsOf({}, {}, null), false)
   for (const own of [undefined, '192.0.2.1', '192.0.2.33'])

@@ -127,9 +127,11 @@ function problemsOf(status: EdgeStatus, all: readonly EdgeStatus[]): CheckResult
 
 /** Returns the causes that the edge does not report as a problem. */
 function whyUnlisted(
-  { address, isExcluded, closedPorts = [] }: EdgeStatus,
+  { address, members, isExcluded, closedPorts = [] }: EdgeStatus,
   all: readonly EdgeStatus[],
 ): string | undefined {
+  // An edge lists itself first.
+  if (members[0]?.host === address && members[0].standing === 'left') return 'it is stopping'
   if (isExcluded) return 'other edges received wrong data from it'
   if (closedPorts.length > 0) return `other edges cannot reach ${closedPorts.join(', ')}`
   const hears = (other: EdgeStatus): boolean =>

@@ -1,13 +1,14 @@
-// Says where the stores of a site are led, for the command line and the dashboard.
+// Says which edges lead the stores of a site, for the command line and the dashboard.
 
 import { listed } from '../../base/text/counted.ts'
 import type { HomeEdge } from './site-values.ts'
 
-export function homeText(name: string, { home, leaders }: HomeEdge): string {
+export function homeText(name: string, { home, leaders, isSilent }: HomeEdge): string {
   if (home === undefined) return `${name} has no home edge yet. It will be the edge that first uses a store.`
   const others = leaders.filter(edge => edge !== home)
-  const away =
-    ` For now, its stores are led at ${listed(others)}. They move within seconds, unless ${home} is down, is still` +
-    ' copying them, or runs release 0.8.0.'
-  return `The home edge of ${name} is ${home}.${others.length > 0 ? away : ''}`
+  const text = `The home edge of ${name} is ${home}.`
+  if (others.length === 0) return text
+  const lead = `${listed(others)} ${others.length === 1 ? 'leads' : 'lead'} the site's stores`
+  if (isSilent) return `${text} It does not answer, so ${lead} until it is back.`
+  return `${text} For now, ${lead}. The home edge takes over once it has copied them, unless it runs release 0.8.0.`
 }

@@ -138,7 +138,10 @@ export function homeEdge(
     const isAdmitted = ({ address }: { address: string }) =>
       access.edges.some(edge => edge.address === address)
     requireFeature(await readFeatures(request.network.edges.filter(isAdmitted)), 'home-edge')
-    return new SiteValues(access).home(request.edge)
+    const found = await new SiteValues(access).home(request.edge)
+    if (found.leaders.every(edge => edge === found.home)) return found
+    const [home] = await readFeatures(request.network.edges.filter(({ address }) => address === found.home))
+    return { ...found, isSilent: home !== undefined && home.status === undefined }
   })
 }
 

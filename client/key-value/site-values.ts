@@ -16,7 +16,7 @@ import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export type ListedValues = ResponseOf<typeof valuesApi.list>
-export type HomeEdge = ResponseOf<typeof valuesApi.home>
+export type HomeEdge = ResponseOf<typeof valuesApi.home> & { readonly isSilent?: boolean }
 
 const grantMs = 10 * 60_000
 const answerMs = 15_000
