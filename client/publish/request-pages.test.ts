@@ -11,7 +11,7 @@ const file = new URL('../../test/releases/0.8.0/responses.json', import.meta.url
 const status = JSON.stringify(JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status'])
 const [far, near] = ['127.0.0.1', '127.0.0.2']
 
-/** Returns the edge that gets the request for the start page. The far one is the holder, and is late with its status. */
+/** Returns the edge that gets the request for the start page. The far one is the holder, and reports late. */
 async function visitedEdge(t: TestContext, version: object): Promise<string> {
   const visit = Promise.withResolvers<string>()
   const open = async (address: string): Promise<NetworkEdge> => {
