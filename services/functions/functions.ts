@@ -5,6 +5,7 @@ import type { Host, Peer, Service } from '../host.ts'
 import { answerMs } from '../key-value/io/value-exchange.ts'
 import type { KeyValueService } from '../key-value/key-value.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
+import { servesSite } from '../key-value/site-edges.ts'
 import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { storeCheckRoute } from '../key-value/store-check.ts'
@@ -119,6 +120,7 @@ export async function openFunctions(
   acceptVisits({
     channel: peers.channel,
     sites,
+    serves: (label, peer) => servesSite(host, label, peer),
     pipeline,
     onBug: err => log.error({ err }, 'a forwarded request failed because of a bug'),
   })

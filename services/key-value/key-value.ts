@@ -17,6 +17,7 @@ import { createValueExchange, type ValueExchange } from './io/value-exchange.ts'
 import { regainValues, requireIntactValues } from './lost-values.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import { SecretWatch } from './secret-watch.ts'
+import { servesSite } from './site-edges.ts'
 import type { KeyValues } from './site-keys.ts'
 import type { CheckedStores } from './store-check.ts'
 import { unsharedRoute } from './unshared-values.ts'
@@ -112,6 +113,8 @@ export async function replicateValues(
     const label = labelOfSpace(space)
     return idsOf(isSecretSpace(space) ? sites.trustedEdgesOf(label) : sites.edgesOf(label))
   }
+  const mayAsk = (space: string, peer: string): boolean =>
+    isSecretSpace(space) ? edgesOf(space).includes(peer) : servesSite(host, labelOfSpace(space), peer)
   const formerReplicas = await host.openStateFile('former-homes.json', {
     parse: parseIncomplete,
     text: () => formatIncomplete(values.incompleteSites()),
@@ -119,7 +122,7 @@ export async function replicateValues(
   // Requests of other edges can arrive from here on, so nothing may be awaited until `values` exists.
   const exchange: ValueExchange = createExchange(
     host,
-    (space, peer, kind) => kind === 'changes' || mayHandOver(space, kind) || edgesOf(space).includes(peer),
+    (space, peer, kind) => kind === 'changes' || mayHandOver(space, kind) || mayAsk(space, peer),
     async question => {
       if (question.kind === 'changes') return { counters: watch.counters }
       const local = toLocal(host, question)

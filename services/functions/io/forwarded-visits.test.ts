@@ -9,7 +9,6 @@ import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { chunksOf } from '../../../edge/semantics/body.ts'
 import { bytesResponse, type Handler, hasField } from '../../../edge/semantics/message.ts'
 import { type TestEdge, TestEdges } from '../../../overlay/io/testing-channel.ts'
-import type { Peer } from '../../host.ts'
 import { createOtherEdges } from './forward-to-edge.ts'
 import { acceptVisits, wayTo } from './forwarded-visits.ts'
 
@@ -46,9 +45,9 @@ function forwarder(from: TestEdge, to: TestEdge, httpPort = 1) {
 function serve({ channel }: TestEdge, admitted: readonly TestEdge[], handler: Handler): void {
   const sites = {
     labelOf: (host: string) => (host === 'shop.inxt' ? 'shop' : undefined),
-    edgesOf: () => admitted.map(({ peer }) => ({ peer }) as Peer),
   }
-  acceptVisits({ channel, sites, pipeline: () => handler, onBug: assert.ifError })
+  const serves = (_label: string, id: string): boolean => admitted.some(({ peer }) => peer === id)
+  acceptVisits({ channel, sites, serves, pipeline: () => handler, onBug: assert.ifError })
 }
 
 test('the other edge sees the scheme, the body and the visitor, if the site admits the sender', async () => {

@@ -12,14 +12,15 @@ const service = 'visits'
 
 export interface VisitSources {
   readonly channel: Peers['channel']
-  readonly sites: Pick<HostedSites, 'labelOf' | 'edgesOf'>
+  readonly sites: Pick<HostedSites, 'labelOf'>
+  readonly serves: (label: string, peer: string) => boolean
   /** Returns the request pipeline of this edge, once it exists. */
   readonly pipeline: () => Handler | undefined
   readonly onBug: (error: unknown) => void
 }
 
 /** Answers forwarded requests. Only an edge that the site admits may say who the visitor is. */
-export function acceptVisits({ channel, sites, pipeline, onBug }: VisitSources): void {
+export function acceptVisits({ channel, sites, serves, pipeline, onBug }: VisitSources): void {
   const server = new StreamServer(onBug)
   channel.listen(service, {
     accept(from) {
@@ -31,8 +32,7 @@ export function acceptVisits({ channel, sites, pipeline, onBug }: VisitSources):
           const label = sites.labelOf((fieldValue(fields, 'host') ?? '').replace(/:\d+$/, ''))
           if (label === undefined) return emptyResponse(421, [])
           const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
-          const isBelieved =
-            isIP(visitor) !== 0 && sites.edgesOf(label).some(({ peer }) => peer === from.peer)
+          const isBelieved = isIP(visitor) !== 0 && serves(label, from.peer)
           const secure = fieldValue(fields, 'x-forwarded-proto') === 'https'
           return handler({
             ...request,

@@ -69,8 +69,8 @@ export async function openObjects(
       ask: async (peer, request) =>
         decode(copyReply, await requests.ask(peer, encode({ ...aboutOf(host, space), request }))),
       async download(id, cid, signal) {
-        const edge = peers.members().find(({ peer }) => peer === id)
-        if (edge === undefined) throw new Fault('net/unreachable', 'the edge has left')
+        const edge = peers.registered().find(({ peer }) => peer === id)
+        if (edge === undefined) throw new Fault('net/unreachable', 'the edge is no longer registered')
         return peers.download(edge, cid, blockBytesMax, signal)
       },
     }

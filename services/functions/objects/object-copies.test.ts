@@ -119,6 +119,13 @@ test('a confirmed object is encrypted, survives its edge, and moves to the edges
   assert.deepEqual(await network.read('e', 'k'), Buffer.alloc(300 * kib, 'secret'))
 })
 
+test('an edge that has left gossip stores objects, also while another edge writes', async () => {
+  await using network = await openNetwork('abc')
+  network.state.live.delete('c')
+  await Promise.all([...'ca'].map(name => network.at(name).bucket.put(name, contentOf(name), {})))
+  for (const key of 'ca') assert.deepEqual(await network.read('b', key), Buffer.alloc(300 * kib, key))
+})
+
 test('one copy confirms nothing', async () => {
   await using network = await openNetwork('a')
   await assert.rejects(network.at('a').bucket.put('k', contentOf('x'), {}), /no second edge.*do not answer/)

@@ -95,6 +95,8 @@ export class ObjectCopies implements ObjectSpace {
   #mayLackList: boolean
   /** Edge to ask first for blocks. */
   #source: string | undefined
+  /** Writers of the parts that are being copied, by root. One that is stopping is no longer among the sources. */
+  readonly #writers = new Map<string, string>()
 
   get usedBytes(): number {
     return this.#keeper.usedBytes
@@ -174,11 +176,15 @@ export class ObjectCopies implements ObjectSpace {
       return { state: 'running' }
     }
     this.#source = from
+    this.#writers.set(request.root, from)
     this.#reviewAt = Math.min(this.#reviewAt, this.now() + graceMs)
-    const holding = this.#keeper.hold(request.root, request.size).then(
-      () => 'done' as const,
-      error => (error instanceof QuotaFault ? ('over quota' as const) : Promise.reject(error)),
-    )
+    const held = this.#keeper.hold(request.root, request.size)
+    const holding = held
+      .finally(() => this.#writers.delete(request.root))
+      .then(
+        () => 'done' as const,
+        error => (error instanceof QuotaFault ? ('over quota' as const) : Promise.reject(error)),
+      )
     return { state: (await within(this.#options.clock, answerMs, holding)) ?? 'running' }
   }
 
@@ -288,7 +294,7 @@ export class ObjectCopies implements ObjectSpace {
 
   async #download(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     const { self, sources, download } = this.#options.edges
-    const all = sources().filter(peer => peer !== self)
+    const all = [...sources(), ...this.#writers.values()].filter(peer => peer !== self)
     for (const peer of new Set([...all.filter(peer => peer === this.#source), ...all])) {
       try {
         const { bytes } = verifiedBlock(cid, await download(peer, cid, signal))

@@ -1,0 +1,119 @@
+// An edge that is stopped leaves gossip, but still serves visitors. Its functions need the other edges meanwhile.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { setTimeout } from 'node:timers/promises'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
+import { writeFiles } from '../frameworks/sample-project.ts'
+import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { projectRoot, ran, until } from '../harness/processes.ts'
+import { loadPage } from '../harness/visitor.ts'
+import { toolsMissing } from '../tools.ts'
+import { edgeView, publish } from './edge-view.ts'
+import { allServe } from './suite-devnet.ts'
+
+const worker = `const stores = {
+  object: ({ FILES }) => ({ put: (key, text) => FILES.put(key, text), get: async key => (await FILES.get(key))?.text() }),
+  upload: env => ({
+    ...stores.object(env),
+    async put(key, text) {
+      const upload = await env.FILES.createMultipartUpload(key)
+      await upload.complete([await upload.uploadPart(1, text)])
+    },
+  }),
+  value: ({ KV }) => KV,
+  cache: () => ({
+    put: (key, text) => caches.default.put(key, new Response(text, { headers: { 'cache-control': 'max-age=600' } })),
+    get: async key => (await caches.default.match(key))?.text(),
+    delete: key => caches.default.delete(key),
+  }),
+  visitor: (env, request) => ({ get: () => env.KEY + ' ' + request.headers.get('cf-connecting-ip') }),
+}
+export default { async fetch(request, env) {
+  const { pathname } = new URL(request.url)
+  const store = stores[pathname.split('/')[1]](env, request)
+  const key = 'https://keys.example' + pathname
+  if (request.method === 'PUT') await store.put(key, await request.text())
+  if (request.method === 'DELETE') await store.delete(key)
+  return new Response(request.method === 'GET' ? ((await store.get(key)) ?? 'none') : 'done')
+} }`
+const options = { buckets: { FILES: 'files' } }
+const sizes = { object: 600_000, upload: 600_000, value: 2_000_000, cache: 1000 }
+
+describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') }, () => {
+  const stack = new AsyncDisposableStack()
+  let others: readonly NetworkEdge[]
+  let leaver: NetworkEdge
+
+  async function ask(edge: NetworkEdge, method: string, path: string, body?: string, host = 'shop.inxt') {
+    const { address, httpPort: port } = edge
+    const page = await loadPage({ address, port, host, path, method, body, localAddress: '127.0.0.9' })
+    assert.equal(page.status, 200, `${method} ${path} at ${address}: ${page.body.subarray(0, 300)}`)
+    return `${page.body}`
+  }
+
+  before(async () => {
+    const place = stack.use(await reservePlace(3))
+    const devnet = stack.use(await startDevnet(place))
+    const { edges, folder: data } = devnet
+    leaver = edges.at(-1)!
+    others = edges.slice(0, -1)
+    const running = stack.use(EdgeProcess.adopt(data, leaver))
+    await running.stop()
+    for (const [name, more] of Object.entries({ shop: {}, keyed: { secrets: ['KEY'] } })) {
+      const folder = join(place.folder, name)
+      await writeFiles(folder, { '_worker.js': worker, '_functions.json': { ...options, ...more } })
+      await publish(data, folder, name)
+    }
+    const words = [process.execPath, 'cli/inxt.mjs', 'secret', 'set', 'KEY', 'keyed', '--data', data]
+    const set = await ran('sh', ['-c', 'printf hidden | "$0" "$@"', ...words], { cwd: projectRoot })
+    assert.equal(set.code, 0, set.stderr)
+    await until('the other edges use the secret', 60_000, async () => {
+      const pages = others.map(({ address, httpPort: port }) =>
+        loadPage({ address, port, host: 'keyed.inxt', path: '/visitor' }),
+      )
+      return (await Promise.all(pages)).every(({ status }) => status === 200) || undefined
+    })
+    await running.start(['edge.shutdownDelayMs=600000'])
+    await allServe(await devnet.network())
+    // The edge that stops leads the stores.
+    for (const kind of Object.keys(sizes)) await ask(leaver, 'PUT', `/${kind}/earlier`, 'earlier')
+
+    const gone = running.stop()
+    stack.defer(async () => {
+      process.kill(running.pid!, 'SIGTERM')
+      await gone
+    })
+    await until('the others know that it has left', 60_000, async () => {
+      const views = await Promise.all(others.map(edgeView))
+      return views.every(({ aliveAddresses }) => !aliveAddresses.includes(leaver.address)) || undefined
+    })
+    // For a second more, it may look for cached responses in its own store, which the others no longer write to.
+    await setTimeout(1100)
+  })
+  after(() => stack.disposeAsync())
+
+  for (const [kind, size] of Object.entries(sizes))
+    test(`it and the others read each other's writes: ${kind}`, async () => {
+      const text = kind.padEnd(size, '.')
+      assert.equal(await ask(leaver, 'GET', `/${kind}/earlier`), 'earlier')
+      await ask(leaver, 'PUT', `/${kind}/own`, text)
+      for (const edge of others) assert.ok((await ask(edge, 'GET', `/${kind}/own`)) === text)
+      await ask(others[0]!, 'PUT', `/${kind}/other`, text)
+      assert.ok((await ask(leaver, 'GET', `/${kind}/other`)) === text)
+    })
+
+  test('it deletes a cached response at all edges', async () => {
+    await ask(others[0]!, 'PUT', '/cache/outdated', 'outdated')
+    await ask(leaver, 'DELETE', '/cache/outdated')
+    for (const edge of others) assert.equal(await ask(edge, 'GET', '/cache/outdated'), 'none')
+  })
+
+  test('a function with secrets answers, and sees the address of the visitor', async () => {
+    assert.equal(await ask(leaver, 'GET', '/visitor', undefined, 'keyed.inxt'), 'hidden 127.0.0.9')
+    await ask(leaver, 'PUT', '/object/keyed', 'sent', 'keyed.inxt')
+    assert.equal(await ask(leaver, 'GET', '/object/keyed', undefined, 'keyed.inxt'), 'sent')
+  })
+})
