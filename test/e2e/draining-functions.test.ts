@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { writeFiles } from '../frameworks/sample-project.ts'
 import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
@@ -15,7 +14,10 @@ import { edgeView, publish } from './edge-view.ts'
 import { allServe } from './suite-devnet.ts'
 
 const worker = `const stores = {
-  object: ({ FILES }) => ({ put: (key, text) => FILES.put(key, text), get: async key => (await FILES.get(key))?.text() }),
+  object: ({ FILES }) => ({
+    put: (key, text) => FILES.put(key, text),
+    get: async key => (await FILES.get(key))?.text(),
+  }),
   upload: env => ({
     ...stores.object(env),
     async put(key, text) {
@@ -90,8 +92,6 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
       const views = await Promise.all(others.map(edgeView))
       return views.every(({ aliveAddresses }) => !aliveAddresses.includes(leaver.address)) || undefined
     })
-    // For a second more, it may look for cached responses in its own store, which the others no longer write to.
-    await setTimeout(1100)
   })
   after(() => stack.disposeAsync())
 
@@ -102,7 +102,9 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
       await ask(leaver, 'PUT', `/${kind}/own`, text)
       for (const edge of others) assert.ok((await ask(edge, 'GET', `/${kind}/own`)) === text)
       await ask(others[0]!, 'PUT', `/${kind}/other`, text)
-      assert.ok((await ask(leaver, 'GET', `/${kind}/other`)) === text)
+      const isRead = async () => (await ask(leaver, 'GET', `/${kind}/other`)) === text || undefined
+      // For a second after leaving, it may look for responses in its own store, to which the others no longer write.
+      assert.ok(await (kind === 'cache' ? until('it finds the response', 30_000, isRead) : isRead()))
     })
 
   test('it deletes a cached response at all edges', async () => {
