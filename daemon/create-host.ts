@@ -163,6 +163,7 @@ function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSit
       const admitted = parts.admission.admittedTo(label)
       return edgesOf(label).filter(edge => admitted?.includes(edge) ?? true)
     },
+    restrictsEdges: label => parts.admission.admittedTo(label) !== undefined,
     getBlock: (cid, root, signal) => content.blocks.get(cid, { root, ...(signal && { signal }) }),
     logs: new SiteLogs(),
     onZoneReplaced(action) {

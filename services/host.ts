@@ -242,6 +242,8 @@ export interface HostedSites extends RegisteredSites {
   registeredEdgesOf(label: string): readonly Peer[]
   /** Returns the edges that may hold the secrets of a site: those of `edgesOf` that also meet its `_edges` file. */
   trustedEdgesOf(label: string): readonly Peer[]
+  /** Whether an `_edges` file, or an edge's withdrawal from the site, limits `trustedEdgesOf`. */
+  restrictsEdges(label: string): boolean
   /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
   getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
   /** Holds the output of functions and applications by tenure, for `inxt logs`. */

@@ -1,11 +1,11 @@
 // Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
 
 import { revokeLeases } from '../../base/io/threads/leased-answers.ts'
+import { servesSite } from '../calling-edge.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { answerMs } from '../key-value/io/value-exchange.ts'
 import type { KeyValueService } from '../key-value/key-value.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
-import { servesSite } from '../key-value/site-edges.ts'
 import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { storeCheckRoute } from '../key-value/store-check.ts'

@@ -3,6 +3,7 @@
 import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { isTrustedBySite, servesSite } from '../calling-edge.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
@@ -17,7 +18,6 @@ import { createValueExchange, type ValueExchange } from './io/value-exchange.ts'
 import { regainValues, requireIntactValues } from './lost-values.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import { SecretWatch } from './secret-watch.ts'
-import { servesSite } from './site-edges.ts'
 import type { KeyValues } from './site-keys.ts'
 import type { CheckedStores } from './store-check.ts'
 import { unsharedRoute } from './unshared-values.ts'
@@ -114,7 +114,7 @@ export async function replicateValues(
     return idsOf(isSecretSpace(space) ? sites.trustedEdgesOf(label) : sites.edgesOf(label))
   }
   const mayAsk = (space: string, peer: string): boolean =>
-    isSecretSpace(space) ? edgesOf(space).includes(peer) : servesSite(host, labelOfSpace(space), peer)
+    (isSecretSpace(space) ? isTrustedBySite : servesSite)(host, labelOfSpace(space), peer)
   const formerReplicas = await host.openStateFile('former-homes.json', {
     parse: parseIncomplete,
     text: () => formatIncomplete(values.incompleteSites()),

@@ -2,7 +2,7 @@
 
 import { boundedCache } from '../../base/cache-bound.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import type { Host, Peer } from '../host.ts'
+import type { Host } from '../host.ts'
 import type { SiteEdges } from './leader/store-context.ts'
 import { isFormerSpace, labelOfSpace } from './value-spaces.ts'
 
@@ -29,15 +29,4 @@ export function createSiteEdges({ sites, peers, tenures, clock }: Host): (space:
     known.set(space, { ...edges, version, untilAt: clock.now() + validMs })
     return edges
   }
-}
-
-/** Whether an edge may act for the visitors of a site. One that is stopping still does after it has left gossip. */
-export function servesSite(
-  { sites, peers }: Pick<Host, 'sites' | 'peers'>,
-  label: string,
-  id: string,
-): boolean {
-  const isIt = ({ peer }: Peer): boolean => peer === id
-  if (sites.edgesOf(label).some(isIt)) return true
-  return !peers.members().some(isIt) && !peers.isExcluded(id) && sites.registeredEdgesOf(label).some(isIt)
 }

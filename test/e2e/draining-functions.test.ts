@@ -48,6 +48,8 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
   const stack = new AsyncDisposableStack()
   let others: readonly NetworkEdge[]
   let leaver: NetworkEdge
+  /** Runs a command with this text as its input. */
+  let type: (text: string, line: string) => Promise<void>
 
   async function ask(edge: NetworkEdge, method: string, path: string, body?: string, host = 'shop.inxt') {
     const { address, httpPort: port } = edge
@@ -69,9 +71,14 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
       await writeFiles(folder, { '_worker.js': worker, '_functions.json': { ...options, ...more } })
       await publish(data, folder, name)
     }
-    const words = [process.execPath, 'cli/inxt.mjs', 'secret', 'set', 'KEY', 'keyed', '--data', data]
-    const set = await ran('sh', ['-c', 'printf hidden | "$0" "$@"', ...words], { cwd: projectRoot })
-    assert.equal(set.code, 0, set.stderr)
+    type = async (text, line) => {
+      const words = [process.execPath, 'cli/inxt.mjs', ...line.split(' '), '--data', data]
+      const done = await ran('sh', ['-c', `printf ${text} | "$0" "$@"`, ...words], { cwd: projectRoot })
+      assert.equal(done.code, 0, done.stderr)
+    }
+    await type('hidden', 'secret set KEY keyed')
+    await type('the-first-password', 'secret set STAFF shop')
+    await type('unused', 'rule add shop password --secret STAFF --path /visitor/staff')
     await until('the other edges use the secret', 60_000, async () => {
       const pages = others.map(({ address, httpPort: port }) =>
         loadPage({ address, port, host: 'keyed.inxt', path: '/visitor' }),
@@ -111,6 +118,24 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
     await ask(others[0]!, 'PUT', '/cache/outdated', 'outdated')
     await ask(leaver, 'DELETE', '/cache/outdated')
     for (const edge of others) assert.equal(await ask(edge, 'GET', '/cache/outdated'), 'none')
+  })
+
+  test('it asks for the current password of a page', async () => {
+    const page = {
+      address: leaver.address,
+      port: leaver.httpsPort,
+      host: 'shop.inxt',
+      path: '/visitor/staff',
+    }
+    const statusWith = async (password: string): Promise<number> =>
+      (await loadPage({ ...page, scheme: 'https', rejectUnauthorized: false, auth: `staff:${password}` }))
+        .status
+    assert.deepEqual([await statusWith('the-first-password'), await statusWith('a-wrong-one')], [200, 401])
+    await type('the-second-password', 'secret set STAFF shop')
+    await until('the new password works', 30_000, async () => {
+      return (await statusWith('the-second-password')) === 200 || undefined
+    })
+    assert.equal(await statusWith('the-first-password'), 401)
   })
 
   test('a function with secrets answers, and sees the address of the visitor', async () => {

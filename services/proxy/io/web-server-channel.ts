@@ -8,16 +8,18 @@ import { Fault } from '../../../base/fault.ts'
 import { joinStreams } from '../../../base/io/join-streams.ts'
 import { originAddress } from '../../../config/web-server.ts'
 import type { WebServerOfEdge } from '../../../edge/proxy/other-edges.ts'
+import { isTrustedBySite } from '../../calling-edge.ts'
 import type { Host } from '../../host.ts'
 
 const service = 'web-server'
 
-export function relayToWebServer({ peers, sites, origins, settings }: Host): void {
+export function relayToWebServer(host: Host): void {
+  const { peers, origins, settings } = host
   peers.channel.listen(service, {
     accept(from, subject) {
       const [site = '', scheme] = subject.split(' ')
       // The caller applies the rules of the site.
-      if (!sites.trustedEdgesOf(site).some(({ peer }) => peer === from.peer))
+      if (!isTrustedBySite(host, site, from.peer))
         throw new Fault('access/denied', 'the site does not admit the calling edge')
       const port = scheme === 'https' ? 443 : 80
       const isAllowed =
