@@ -24,7 +24,7 @@ const halfLifeMs = 3_600_000
 /** The score weighs DNS answers, so a past outage must not keep an edge's share low. */
 const unansweredHalfLifeMs = 30_000
 /** How long a peer that sent wrong data is excluded. */
-const excludedMs = 600_000
+export const excludedMs = 600_000
 const peersMax = 4096
 /** If so many peers seem to send wrong data, this peer's memory or network is at fault. */
 const faultPeersMin = 3

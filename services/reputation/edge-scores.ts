@@ -11,7 +11,7 @@ import {
   neutralScore,
   type Report,
 } from '../../overlay/reputation/combine-reports.ts'
-import type { LocalEvidence } from '../../overlay/reputation/own-experience.ts'
+import { excludedMs, type LocalEvidence } from '../../overlay/reputation/own-experience.ts'
 import type { Standings } from '../selection/named-edges.ts'
 
 /** Share of edges that the daily draw vets, in addition to this edge. */
@@ -69,7 +69,8 @@ export function createAssessment(
   draw: () => Draw,
 ): Assessment {
   let combined: ReadonlyMap<PeerId, CombinedReport> = new Map()
-  let excluded: ReadonlySet<PeerId> = new Set()
+  /** When the audits last excluded an edge. One that leaves gossip is not audited, and stays excluded. */
+  const excluded = new Map<PeerId, number>()
   let updatedAt = 0
   const isExcluded = (edge: PeerId): boolean =>
     excluded.has(edge) || evidence.hasSentWrongData(edge, realClock.now())
@@ -80,7 +81,9 @@ export function createAssessment(
       const count = Math.max(vettedMin, Math.round(vettedShare * edges.length))
       const vetted = drawOrder(draw(), 'vetted', honest, count).slice(0, count)
       combined = combineReports(edges, [self, ...vetted], reports)
-      excluded = new Set(edges.filter(edge => rounds.isExcluded(edge, edges)))
+      for (const [edge, at] of excluded)
+        if (edges.includes(edge) || now - at > excludedMs) excluded.delete(edge)
+      for (const edge of edges) if (rounds.isExcluded(edge, edges)) excluded.set(edge, now)
       updatedAt = now
     },
     reportOf: edge => combined.get(edge) ?? unknown,
