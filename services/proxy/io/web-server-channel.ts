@@ -34,10 +34,13 @@ export function relayToWebServer(host: Host): void {
 
 /** Faults: net/unreachable, access/denied. */
 export async function connectToWebServer(
-  { peers, sites }: Host,
+  host: Host,
   { site, edge, scheme }: WebServerOfEdge,
 ): Promise<Duplex> {
-  const front = sites.trustedEdgesOf(site).find(({ address }) => address === edge)
+  const { peers, sites } = host
+  const front = [...sites.trustedEdgesOf(site), ...sites.registeredEdgesOf(site)].find(
+    ({ address, peer }) => address === edge && isTrustedBySite(host, site, peer),
+  )
   if (front === undefined) throw new Fault('net/unreachable', 'the edge that `shield` names is not running')
   return await peers.channel.connect(front.peer, service, `${site} ${scheme}`)
 }
