@@ -48,7 +48,7 @@ before(async () => {
   await createServerSystem(system)
   await runInSystem(
     system,
-    `for names in ${cached} '${cached}'; do apt-get install --download-only $names; done`,
+    `for names in ${cached} '${cached}' iptables-persistent; do apt-get install --download-only $names; done`,
   )
   await onHost('cp', ['-aT', oldFormatFolder, join(system, 'srv/earlier')])
   await writeSites(join(system, 'srv'))
@@ -113,6 +113,14 @@ describe('a server with the Debian package', () => {
     ],
     ufw: ['apt-get install ufw; ufw allow 22/tcp; ufw --force enable', 'ufw disable'],
     'firewall-cmd': ['apt-get install firewalld; systemctl start firewalld', 'systemctl stop firewalld'],
+    iptables: [
+      `apt-get install iptables-persistent; iptables -F INPUT
+        for rule in '-i lo' '-m state --state RELATED,ESTABLISHED' '-p tcp --dport 22'; do
+          iptables -A INPUT $rule -j ACCEPT
+        done
+        iptables -A INPUT -j REJECT --reject-with icmp-host-prohibited`,
+      'grep -q 21000:21999 /etc/iptables/rules.v4; iptables -F INPUT; rm /etc/iptables/rules.v?',
+    ],
   } as const
   for (const [name, [enable, disable]] of Object.entries(firewalls))
     test(`is opened with ${name}`, async t => {
@@ -122,7 +130,7 @@ describe('a server with the Debian package', () => {
       const command = new RegExp(`sudo ${name} `)
       if (name !== 'nft')
         assert.match((await guest.attempt(`inxt doctor --roots ${guestAddress}`)).stdout, command)
-      await follow('Firewall', guest.run, command)
+      await follow('Firewall', guest.run, name === 'iptables' ? /iptables|netfilter-persistent/ : command)
       assert.equal(await page('site', ''), 'a site')
     })
 
