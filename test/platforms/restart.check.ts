@@ -20,7 +20,8 @@ enterPrivateNetwork()
 describe('a restart under systemd', () => {
   const stack = new AsyncDisposableStack()
   const release = releaseName(process.arch)
-  const restart = 'systemctl restart inxt-edge'
+  /** The reset keeps a quick machine below systemd's limit of five starts in ten seconds. */
+  const restart = 'systemctl reset-failed inxt-edge; systemctl restart inxt-edge'
   const laptop = 'XDG_CONFIG_HOME=/shared/laptop inxt'
   const target: Target = { address: '127.0.0.4', host: 'mysite.cdn.example.org', httpPort: 80 }
   let folder: string
@@ -136,6 +137,10 @@ describe('a restart under systemd', () => {
   })
 
   test('the second server has the earlier versions after the loss of the first', async () => {
+    await until('the second server has copied both versions', 30_000, async () => {
+      const { content } = JSON.parse(await second.run('curl -s http://127.0.0.5/inxt/status'))
+      return content.holds.length >= 2 || undefined
+    })
     await first.run('systemctl kill -s KILL inxt-edge; systemctl stop inxt-edge')
     await second.run(`inxt network take-over --without ${target.address}`)
     await second.run(`inxt network remove ${target.address} --yes --discard-copies`)
