@@ -12,9 +12,11 @@ export class ControlPanel {
   isRestarting = false
   /** Statuses of the documents below /documents/, by path. Edges may store one for a second. */
   readonly documents = new Map<string, number>()
+  /** Whether the shield may have died. Another edge then repeats a request that it had delivered. */
+  mayLoseShield = (): boolean => false
   readonly counts = { visits: 0, ownRequests: 0 }
-  /** Values of `X-Visit` of the requests that are under way, and have not arrived yet. */
-  readonly #expected = new Set<string>()
+  /** Values of `X-Visit` of the requests that are under way, each with the edge that has delivered it, if any. */
+  readonly #expected = new Map<string, string | undefined>()
   readonly #visitors: readonly string[]
   readonly #onUnasked: (what: string) => void
   #serial = 0
@@ -39,14 +41,22 @@ export class ControlPanel {
   /** The request may arrive once, and only until the visitor has a response. */
   async expect<T>(send: (headers: Readonly<Record<string, string>>) => Promise<T>): Promise<T> {
     const visit = `${++this.#serial}`
-    this.#expected.add(visit)
+    this.#expected.set(visit, undefined)
     const response = await send({ 'x-visit': visit })
     this.#expected.delete(visit)
     return response
   }
 
-  #judge({ method, url = '', headers }: IncomingMessage): void {
-    if (this.#expected.delete(`${headers['x-visit']}`)) return void this.counts.visits++
+  #isExpected(visit: string, sender: string): boolean {
+    const first = this.#expected.get(visit)
+    if (first !== undefined) return first !== sender && this.mayLoseShield() && this.#expected.delete(visit)
+    if (!this.#expected.has(visit)) return false
+    this.#expected.set(visit, sender)
+    return true
+  }
+
+  #judge({ method, url = '', headers, socket }: IncomingMessage): void {
+    if (this.#isExpected(`${headers['x-visit']}`, socket.remoteAddress!)) return void this.counts.visits++
     this.counts.ownRequests++
     const client = `${headers['x-forwarded-for']}`.split(',')[0]!
     const request = `${method} ${url} from ${headers['user-agent']}`

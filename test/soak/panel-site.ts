@@ -72,6 +72,7 @@ export class PanelSite {
     this.#panel = new ControlPanel(url, visitors, what =>
       soak.report(new Violation(21, `the origin of ${panelName} has received ${what}`)),
     )
+    this.#panel.mayLoseShield = () => !soak.isBetweenFaults
     await this.#panel.listen(this.#stack)
     for (const words of [
       `proxy ${panelName} ${url}`,
