@@ -187,6 +187,7 @@ function createPeers({ network, content, reputation, clients, countries }: BaseP
     self: overlay.peer,
     live: network.liveEdges,
     members: network.members,
+    departed: overlay.departed,
     registered: network.registered,
     onChange: network.onChange,
     nearest: network.nearest,

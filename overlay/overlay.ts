@@ -41,6 +41,8 @@ export interface Overlay extends Omit<Gossip, 'membership' | 'coordinates'> {
    * until something changes.
    */
   routable(): readonly Member[]
+  /** Returns the peers that have recently announced that they leave. */
+  departed(): readonly PeerId[]
   /** Returns the coordinate of any peer, this one included, or undefined if no recent one is known. */
   coordinateOf(peer: PeerId): Coordinate | undefined
   /** Returns the round trip from here, if it was measured recently. */

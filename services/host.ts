@@ -322,6 +322,8 @@ export interface Peers {
   live(): readonly Peer[]
   /** Returns `live()`, and also the edges with closed ports or a bad reputation. */
   members(): readonly Peer[]
+  /** Returns the edges that have recently left gossip in order to stop. They may still serve. */
+  departed(): readonly PeerId[]
   /** Returns the entries that are not abandoned, alive or not. The array is the same until something changes. */
   registered(): readonly Peer[]
   /** Calls `action` when edges or names have changed. */

@@ -94,6 +94,7 @@ export async function openOverlay(
     key: identity.key,
     self: () => membership.self(),
     routable: () => membership.routable(),
+    departed: () => [...membership.members()].flatMap(({ id, status }) => (status === 'left' ? id : [])),
     coordinateOf: peer => coordinates.of(peer, realClock.now()),
     measuredMs: peer => coordinates.measuredMs(peer, realClock.now()),
     records: grid.records,

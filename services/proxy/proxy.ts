@@ -28,7 +28,9 @@ export function openProxyService(host: Host, homeOf: (label: string) => string |
   const connectWebServer = (server: WebServerOfEdge) => connectToWebServer(host, server)
   const connect = (peer: PeerId) => connectToShield(peers.channel, peer)
   const shields = new ShieldClients({ settings, meter, now: clock.now, connect })
-  peers.onChange(() => shields.keepOnly(peers.members().map(({ peer }) => peer)))
+  // A shield that is stopping gets no new requests, but finishes those that it has.
+  const answering = () => [...peers.members().map(({ peer }) => peer), ...peers.departed()]
+  peers.onChange(() => shields.keepOnly(answering()))
   stack.defer(() => shields.keepOnly([]))
   const chooseShield = async (label: string, origin: string, wanted: string | true, use: ShieldUse) => {
     const shield = await {
@@ -49,7 +51,8 @@ export function openProxyService(host: Host, homeOf: (label: string) => string |
       knowsPurges: () => purges.knowsAll(),
       shieldOf: async (...question) => shields.wayTo(await chooseShield(...question), question[3]),
       connectWebServer,
-      share: group => shareProxyService(group, { peers, purges, chooseShield, connect, connectWebServer }),
+      share: group =>
+        shareProxyService(group, { peers, answering, purges, chooseShield, connect, connectWebServer }),
     },
     routes: serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
       const { all, urls = [], prefixes = [], tags = [] } = body

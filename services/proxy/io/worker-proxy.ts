@@ -33,7 +33,9 @@ const renewMs = 500
 const withoutShield = { max: 1000, ttl: 1000 }
 
 interface MainParts {
-  readonly peers: Pick<Host['peers'], 'members' | 'onChange'>
+  readonly peers: Pick<Host['peers'], 'onChange'>
+  /** Returns the edges that may still answer as shields. */
+  readonly answering: () => readonly PeerId[]
   readonly purges: Pick<Purges, 'lease'>
   readonly chooseShield: (...question: ShieldQuestion) => Promise<ChosenShield | undefined>
   readonly connect: (peer: PeerId) => Promise<Duplex>
@@ -41,7 +43,7 @@ interface MainParts {
 }
 
 export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
-  const { peers, purges, chooseShield, connect, connectWebServer } = parts
+  const { peers, answering, purges, chooseShield, connect, connectWebServer } = parts
   const epoch = createEpoch()
   group.each(link => {
     link.handle(epochTopic, () => epoch)
@@ -52,7 +54,7 @@ export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
   })
   peers.onChange(() => {
     revokeLeases(epoch)
-    const members = peers.members().map(({ peer }) => peer)
+    const members = answering()
     for (const link of group.links) link.send(membersTopic, members)
   })
 }

@@ -1,6 +1,10 @@
-// An edge that is stopped leaves gossip, but still serves visitors. Its functions need the other edges meanwhile.
+// An edge that is stopped leaves gossip, but still serves visitors. It and the others need each other meanwhile.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
@@ -44,12 +48,18 @@ export default { async fetch(request, env) {
 const options = { buckets: { FILES: 'files' } }
 const sizes = { object: 600_000, upload: 600_000, value: 2_000_000, cache: 1000 }
 
-describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') }, () => {
+describe('an edge that stops', { skip: toolsMissing('bwrap') }, () => {
   const stack = new AsyncDisposableStack()
   let others: readonly NetworkEdge[]
   let leaver: NetworkEdge
   /** Runs a command with this text as its input. */
   let type: (text: string, line: string) => Promise<void>
+  /** The origin's responses to /held, which wait for the test. */
+  const held: ServerResponse[] = []
+  const origin = createServer(({ url, headers }, response) =>
+    url === '/held' ? held.push(response) : response.end(`${headers['cdn-loop']}`),
+  )
+  let heldPage: Promise<string>
 
   async function ask(edge: NetworkEdge, method: string, path: string, body?: string, host = 'shop.inxt') {
     const { address, httpPort: port } = edge
@@ -79,6 +89,16 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
     await type('hidden', 'secret set KEY keyed')
     await type('the-first-password', 'secret set STAFF shop')
     await type('unused', 'rule add shop password --secret STAFF --path /visitor/staff')
+    await once(origin.listen(0, '127.0.0.1'), 'listening')
+    stack.defer(() => origin.close().closeAllConnections())
+    const [url, front] = [
+      `http://127.0.0.1:${(origin.address() as AddressInfo).port}`,
+      join(place.folder, 'front'),
+    ]
+    await type('unused', `proxy front ${url} --folder ${front}`)
+    const file = JSON.parse(await readFile(join(front, '_proxy.json'), 'utf8'))
+    await writeFiles(front, { '_proxy.json': { ...file, origins: { [url]: { shield: leaver.address } } } })
+    await publish(data, front, 'front')
     await until('the other edges use the secret', 60_000, async () => {
       const pages = others.map(({ address, httpPort: port }) =>
         loadPage({ address, port, host: 'keyed.inxt', path: '/visitor' }),
@@ -89,6 +109,14 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
     await allServe(await devnet.network())
     // The edge that stops leads the stores.
     for (const kind of Object.keys(sizes)) await ask(leaver, 'PUT', `/${kind}/earlier`, 'earlier')
+    let round = 0
+    await until('it is the shield', 60_000, async () => {
+      const proxies = await ask(others[0]!, 'GET', `/${round++}`, undefined, 'front.inxt')
+      return proxies.includes(',') || undefined
+    })
+    heldPage = ask(others[0]!, 'GET', '/held', undefined, 'front.inxt')
+    heldPage.catch(() => {})
+    await until('the origin has the request', 10_000, async () => held[0])
 
     const gone = running.stop()
     stack.defer(async () => {
@@ -101,6 +129,13 @@ describe('the functions of an edge that stops', { skip: toolsMissing('bwrap') },
     })
   })
   after(() => stack.disposeAsync())
+
+  test('as a shield, it finishes the requests that it has, so that no edge repeats them', async () => {
+    // The round trip gives a repeated request the time to arrive.
+    await ask(others[0]!, 'GET', '/afterwards', undefined, 'front.inxt')
+    for (const [i, response] of held.entries()) response.end(`response ${i + 1}`)
+    assert.deepEqual([await heldPage, held.length], ['response 1', 1])
+  })
 
   for (const [kind, size] of Object.entries(sizes))
     test(`it and the others read each other's writes: ${kind}`, async () => {
