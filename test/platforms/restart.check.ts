@@ -138,8 +138,9 @@ describe('a restart under systemd', () => {
 
   test('the second server has the earlier versions after the loss of the first', async () => {
     await until('the second server has copied both versions', 30_000, async () => {
-      const { content } = JSON.parse(await second.run('curl -s http://127.0.0.5/inxt/status'))
-      return content.holds.length >= 2 || undefined
+      const { edges } = JSON.parse(await second.run(`${laptop} status --json`))
+      const edge = edges.find(({ address }: Target) => address === '127.0.0.5')
+      return edge.content.holds.length >= 2 || undefined
     })
     await first.run('systemctl kill -s KILL inxt-edge; systemctl stop inxt-edge')
     await second.run(`inxt network take-over --without ${target.address}`)
