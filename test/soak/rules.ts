@@ -24,7 +24,7 @@ export const soakRules: RuleTexts = {
   18: 'The statistics of a zone count the latest queries, and never more than were sent.',
   19: 'After a power cut, edges serve their saved responses, but no purged, invalidated or cut one.',
   20: 'A partner has the confirmed records and public static versions, and stands in only for a dead owner.',
-  21: 'An origin gets each one-time link and each action behind GET only from a visitor, and once unless its shield fails.',
+  21: 'Only visitors send an origin one-time links and actions behind GET, each once unless its shield fails.',
   22: 'An edge that has passed on 301, 403, 404 or 410 for a document never serves its old copy again.',
   25: 'Every address of `a.ns` and `b.ns` answers for every zone.',
   26: 'Every administrator can sign each zone, whoever added it, and its DS record stays the same.',

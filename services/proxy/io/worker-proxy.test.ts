@@ -18,7 +18,8 @@ async function bench(t: TestContext) {
   const { host, purges } = start(1)
   t.mock.method(realClock, 'now', host.clock.now)
   const chooseShield = t.mock.fn(async () => undefined)
-  const noShield = { chooseShield, connect: () => assert.fail() }
+  const answering = () => host.peers.members().map(({ peer }) => peer)
+  const noShield = { answering, chooseShield, connect: () => assert.fail() }
   shareProxyService(group, { peers: host.peers, purges, ...noShield, connectWebServer: () => assert.fail() })
   const { main, thread } = linkPair(t)
   group.add(main)
