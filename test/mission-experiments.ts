@@ -20,7 +20,7 @@ const cases: readonly [ExperimentName, Mechanism, RegExp][] = [
   ['coordinates', 'coordinates', /DNS still prefers edge \d as much as the near edges/],
   ['holder', 'nearest holder', /fetched \d+ of \d+ versions from the nearest holder/],
   ['names', 'names', /does not serve the new version/],
-  ['reputation', 'exclusion', /DNS still names edge \d/],
+  ['reputation', 'exclusion', /DNS still returns edge \d/],
 ]
 
 /** A blind choice among three holders passes one run in 18, and all of three runs in one case of 6,000. */

@@ -126,7 +126,7 @@ async function visitSite(
     answer === undefined
       ? 'no edge answers DNS queries'
       : targets.length === 0
-        ? 'DNS names no edge'
+        ? 'DNS returns no edge'
         : 'no edge in the DNS answer responds'
   return { visit: visit(targets.length, undefined, problem) }
 }

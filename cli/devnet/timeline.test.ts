@@ -68,7 +68,7 @@ test('reports each step of a failover once, with its time, and only when every e
   assert.deepEqual(see(1600, [view(1, 'dead'), silent(2), silent(3)]), [], 'a slow edge has not agreed')
   assert.deepEqual(see(1700, [view(1, 'dead'), view(2, 'suspect', { names: true }), silent(3)]), [])
   assert.deepEqual(see(1800, [view(1, 'dead'), view(2, 'suspect'), silent(3)]), [
-    '+800 DNS no longer names edge 3',
+    '+800 DNS no longer returns edge 3',
   ])
   assert.deepEqual(see(3000, [view(1, 'dead'), view(2, 'dead'), silent(3)]), [
     '+2000 gossip declares edge 3 dead',
@@ -126,7 +126,7 @@ test('an edge is back when the others list it and a real answer names it', () =>
     ),
     [],
   )
-  assert.deepEqual(see(3300, [view(1, 'alive'), view(2, 'alive'), own]), ['+1300 DNS names edge 3 again'])
+  assert.deepEqual(see(3300, [view(1, 'alive'), view(2, 'alive'), own]), ['+1300 DNS returns edge 3 again'])
   assert.equal(timeline.isWaiting, false)
 })
 

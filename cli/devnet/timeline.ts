@@ -46,7 +46,7 @@ function afterExit({ number, address }: Edge): Milestone[] {
       isReached: others => others.every(view => standingIn(view, address) === 'dead'),
     },
     {
-      text: `DNS no longer names edge ${number}`,
+      text: `DNS no longer returns edge ${number}`,
       tone: 'plain',
       missed: `DNS may still name edge ${number}`,
       isReached: others => others.every(view => view.status && view.named && !listsInDns(view, address)),
@@ -63,7 +63,7 @@ function afterStart({ number, address }: Edge): Milestone[] {
       isReached: others => others.every(view => standingIn(view, address) === 'alive'),
     },
     {
-      text: `DNS names edge ${number} again`,
+      text: `DNS returns edge ${number} again`,
       tone: 'good',
       missed: `not all edges name edge ${number} in DNS; \`inxt why\` gives the reason`,
       isReached: (others, own) =>

@@ -81,7 +81,7 @@ export interface LiveVersion extends Receipts {
   readonly edges: readonly Resolution[]
   /** Addresses of the edges that failed during the publication. */
   readonly failedEdges: readonly string[]
-  /** Addresses of the edges that know the version, but that DNS does not name for the site. */
+  /** Addresses of the edges that know the version, but that DNS does not return for the site. */
   readonly unnamedEdges: readonly string[]
   readonly urls: readonly string[]
   /** URLs that serve this version for as long as the site retains it. */

@@ -85,7 +85,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
   test('gossip: DNS drops a killed edge', async () => {
     await allServe(await devnet.network())
     const edge = await begin('Gossip', /^Kill edge/)
-    for (const event of [`gossip declares edge ${edge} dead`, `DNS no longer names edge ${edge}`])
+    for (const event of [`gossip declares edge ${edge} dead`, `DNS no longer returns edge ${edge}`])
       await card.getByText(event).waitFor()
     await expectCell('Gossip', edge, text => text === 'dead')
     await inspectWithPhone(page, 'experiment-gossip')
@@ -139,7 +139,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
     await undo('Coordinates', /^Move .* back$/, /^Move .* far away$/, /first again/)
     await button('Gossip').click()
     await button(/^Start edge/).click()
-    await card.getByText(/DNS names edge \d again/).waitFor()
+    await card.getByText(/DNS returns edge \d again/).waitFor()
     assert.deepEqual(errors, [])
   })
 })

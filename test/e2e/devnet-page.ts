@@ -32,7 +32,7 @@ export async function killAndStart(page: Page, shared: SharedDevnet, number: num
     await reported(`edge ${number} (${edge.address}) exited (SIGKILL)`, round)
     assert.equal(isAlive(pid), false)
     await reported(`gossip suspects edge ${number}`, round)
-    await reported(`DNS no longer names edge ${number}`, round)
+    await reported(`DNS no longer returns edge ${number}`, round)
     assert.ok(!(await digShort(other.address, other.dnsPort, 'welcome.inxt', 'A')).includes(edge.address))
     await reported(`gossip declares edge ${number} dead`, round)
     await reported('welcome.inxt stayed up', round)
@@ -44,7 +44,7 @@ export async function killAndStart(page: Page, shared: SharedDevnet, number: num
     await button('Start').click()
     // A second tab may still show the button.
     await page.evaluate(`fetch('/devnet/start?edge=${number}', { method: 'POST' }).then(got => got.text())`)
-    await reported(`DNS names edge ${number} again`, round)
+    await reported(`DNS returns edge ${number} again`, round)
     await reported(`edge ${number} (${edge.address}) is starting`, round)
     await reported(`gossip sees edge ${number} alive`, round)
     assert.ok(

@@ -34,7 +34,7 @@ export const coordinates: Experiment = {
         `DNS still prefers other edges to ${name}`,
         ({ others }) =>
           others.some(({ named }) => named?.[0] === edge.address) &&
-          `DNS names ${name} first again, in its turn`,
+          `DNS returns ${name} first again, in its turn`,
         'good',
       ),
     ])

@@ -30,7 +30,7 @@ export const reputation: Experiment = {
         return isMajority && `${edgesText(finders)} have each received a wrong block of ${name}`
       }),
       trial.expect(
-        `DNS still names ${name}`,
+        `DNS still returns ${name}`,
         ({ others }) =>
           others.every(view => isExcluded(view, edge.address) && !listsInDns(view, edge.address)) &&
           `DNS at every other edge drops ${name} for its wrong blocks`,

@@ -82,8 +82,8 @@ export function EdgeMap({ edges, rates, selected, select, named, width }: EdgeMa
         })}
       </svg>
       <p class="legend">
-        <span class="dot good">named by DNS</span>
-        <span class="dot accent">not named</span>
+        <span class="dot good">in the DNS answer</span>
+        <span class="dot accent">not in it</span>
         <span class="dot bad">down</span>
         <span class="soft">Select an edge to see its round trips.</span>
       </p>
