@@ -139,6 +139,8 @@ export async function inspectWithPhone(page: Page, name: string): Promise<void> 
   await page.setViewportSize({ width: 375, height: 720 })
   await inspect(page, `${name}-phone`)
   const parts = "[...document.querySelectorAll('html, section, dialog')]"
-  assert.ok(await page.evaluate(`${parts}.every(one => one.scrollWidth <= one.clientWidth)`), name)
+  const describe = "one => [one.scrollWidth - one.clientWidth, 'px:', one.innerText.slice(0, 300)].join(' ')"
+  const tooWide = `${parts}.filter(one => one.scrollWidth > one.clientWidth).map(${describe})`
+  assert.deepEqual({ [name]: await page.evaluate(tooWide) }, { [name]: [] })
   await page.setViewportSize(size)
 }

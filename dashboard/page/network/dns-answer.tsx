@@ -51,7 +51,8 @@ export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAn
               <td>{address}</td>
               <td class={isChosen ? 'good' : ''}>{isChosen ? `yes, ${reason}` : `no, ${reason}`}</td>
               <td class="number">
-                {rttMs === null ? 'unknown' : `${msText(rttMs)}${isMeasured ? '' : ', estimated'}`}
+                {rttMs === null ? 'unknown' : msText(rttMs)}
+                {rttMs !== null && !isMeasured && <div class="soft">estimated</div>}
               </td>
               <td class="number optional">{load === null ? '' : `${Math.round(100 * load)} %`}</td>
               <td class="number optional">
