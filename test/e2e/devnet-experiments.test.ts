@@ -104,7 +104,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
       await page.waitForResponse(/\/devnet\??$/)
       // One call reads both, because the answers rotate.
       const texts = await page.locator('.map .chosen text, section:has(> .visits)').allTextContents()
-      const named = /DNS named the edges\s*([\d, ]+)/.exec(texts.pop()!)![1]!
+      const named = /DNS returned the edges\s*([\d, ]+)/.exec(texts.pop()!)![1]!
       assert.deepEqual(texts.sort(), named.match(/\d/g))
     }
   })

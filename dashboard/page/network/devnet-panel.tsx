@@ -87,7 +87,7 @@ function Visitor({ host, url, edges, visits }: DevnetOverview) {
             problem ? 'down' : 'up',
             problem || `${served} of the last ${visits.length} visits worked`,
           ],
-          ['DNS named the edges', numbers.join(', ') || 'none', numbers.length > 0 && 'answers rotate'],
+          ['DNS returned the edges', numbers.join(', ') || 'none', numbers.length > 0 && 'answers rotate'],
           [
             'The page came from',
             edge ? `edge ${edge}` : 'no edge',
