@@ -289,13 +289,13 @@ export class Pod {
     if (record.hash === '') throw new Fault('app/failed', `the container of ${service} is incomplete`)
     if (record.run !== undefined && (record.run.attempt === attempt || record.run.exit === undefined)) return
     const container = this.containerOf(service)
-    await this.#podman.run(['init', container]).catch(async () => {
-      // A start that broke off has left a process that waits.
+    const prepare = () => this.#podman.run(['init', container]).then(() => this.#processOf(container))
+    const process = await prepare().catch(async () => {
+      // A start that broke off has left a process that waits, or a late cleanup of the last run has ended this one.
       await this.#podman.run(['stop', '--time', '0', container])
       await this.#podman.run(['container', 'cleanup', container])
-      await this.#podman.run(['init', container])
+      return prepare()
     })
-    const process = await this.#processOf(container)
     await handOverPipes(process)
     await prepareTmpfs(process.pid, record.tmpfsOptions ?? [])
     if (!pod.sharesLoopback)

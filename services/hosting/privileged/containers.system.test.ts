@@ -189,6 +189,21 @@ describe('a pod', { skip }, () => {
     assert.match(second.text, /^\S+ stdout F done\n$/)
   })
 
+  test('starts again although Podman cleans up after the last run too late', async t => {
+    const { run } = Podman.prototype
+    let isLate = true
+    t.mock.method(Podman.prototype, 'run', async function (this: Podman, ...args: Parameters<typeof run>) {
+      const output = await run.apply(this, args)
+      if (args[0][0] === 'init' && isLate) {
+        isLate = false
+        await podman('container', 'cleanup', `${pod}.job`)
+      }
+      return output
+    })
+    await start('job')
+    assert.deepEqual([isLate, await exitOf('job')], [false, { code: 3, isOutOfMemory: false }])
+  })
+
   test('has a forwarder without root, in both directions', async () => {
     const sockets = await call(operations.startForwarder, { pod })
     using forwarder = await Forwarder.open(sockets)
