@@ -10,7 +10,11 @@ const password = { passwordSecret: 'A' }
 test('a relaxed rule is lost, and a tightened one is not', () => {
   const rows: [strong: object, weak: object][] = [
     [password, { ...password, path: '/a/b/*' }],
-    [password, { ...password, path: '/A' }],
+    [
+      { ...password, path: '/A' },
+      { ...password, path: '/a/b' },
+    ],
+    [{ rate: '1/s' }, { rate: '1/s', path: '/A' }],
     [{ ...password, path: '/a*' }, password],
     [password, { ...password, except: '/a/b' }],
     [
@@ -64,7 +68,7 @@ test('an earlier expiry and a new exemption weaken the rule of a site', () => {
 test('a final slash and an exception for other pages lose nothing', () => {
   const count = (path: string, next: object): number =>
     lostProtection(rules({ ...password, path }), rules({ ...password, path: '/*', ...next })).length
-  assert.equal(count('/a/', { path: '/a' }), 0)
+  for (const path of ['/a/', '/a/*', '/a/b']) assert.equal(count(path, { path: '/a' }), 0, path)
   assert.equal(count('/a/*', { except: ['/health', '/public/*'] }), 0)
   for (const except of ['/A/b', '/%61/b', '/:any/b', '/*.css', '/a.html', '/a*'])
     assert.equal(count('/a/*', { except }), 1, except)

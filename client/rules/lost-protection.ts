@@ -1,7 +1,13 @@
 // Compares two sets of rules, and names the protection that the second one lacks. Unclear cases count as lost.
 
 import { addressText, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
-import { isProtective, type RuleConditions, type SiteRule, skipsAction } from '../../edge/rules/site-rule.ts'
+import {
+  isProtective,
+  keepsOut,
+  type RuleConditions,
+  type SiteRule,
+  skipsAction,
+} from '../../edge/rules/site-rule.ts'
 import { type Pattern, parsePattern } from '../../edge/sites/path-pattern.ts'
 import { type AccessRule, parseProxyFile } from '../../edge/sites/proxy-file.ts'
 import { ruleSummary } from './describe-rule.ts'
@@ -91,9 +97,17 @@ export function appliesToAllOf(rule: SiteRule, other: SiteRule): boolean {
   const fieldsOf = (all: RuleConditions = {}) => (Object.keys(all) as Field[]).filter(field => all[field])
   const paths = rule.unless?.paths?.filter(one => !other.when?.paths?.every(path => areApart(one, path)))
   return (
-    fieldsOf(rule.when).every(field => other.when?.[field] && includes(field, rule.when, other.when)) &&
-    fieldsOf(rule.unless).every(field => includes(field, other.unless, { ...rule.unless, paths }))
+    fieldsOf(rule.when).every(
+      field => other.when?.[field] && includes(field, reachOf(rule), reachOf(other)),
+    ) && fieldsOf(rule.unless).every(field => includes(field, other.unless, { ...rule.unless, paths }))
   )
+}
+
+/** Spells out that a rule which keeps visitors out covers everything below its paths. */
+function reachOf(rule: SiteRule): RuleConditions | undefined {
+  if (!keepsOut(rule)) return rule.when
+  const paths = rule.when?.paths?.map(path => (path.includes('*') ? path : path.replace(/\/*$/, '/*')))
+  return { ...rule.when, paths }
 }
 
 /** Whether no page matches both patterns. A page has the same rules with and without `.html`. */

@@ -28,10 +28,6 @@ export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFact
       yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`
     if (!isTeam) yield 'On this network, anyone can still read the published files by their CID.'
   }
-  if (isForInsiders || action === 'block')
-    for (const path of when?.paths ?? [])
-      if (!/[*.]/.test(path) && (isForInsiders || path.endsWith('/')))
-        yield `The path ${path} is one page. ${path.replace(/\/$/, '')}/* also covers the pages below it.`
   if (isForInsiders && conditionNames.some(name => unless?.[name] && conditionTraits[name].isGuessable))
     yield 'Visitors choose their query and user agent, so everybody who knows the exception can pass.'
   if (action === 'limit' && rule.statuses?.some(status => status.startsWith('5')))

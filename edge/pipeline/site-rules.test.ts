@@ -124,6 +124,58 @@ test('no spelling of a path evades a password or abuses an allow rule', async t 
     await expect([path, 401, { method: 'MOVE', headers: { destination: '/admin/a' } }])
 })
 
+test('a rule that keeps visitors out covers everything below its path', async t => {
+  const below = [
+    '/admin',
+    '/admin/',
+    '/admin/users',
+    '/ADMIN%2Fa/b',
+    '/admin;x/a',
+    '/admin.html',
+    '/admin%2Ehtml',
+  ]
+  const service = await startOrigin(t, (_, to) => to.writeHead(401).end())
+  const effects = [
+    [password, 401],
+    [{ action: 'block' }, 403],
+    [{ action: 'maintenance' }, 503],
+    [{ action: 'auth', url: service.url }, 401],
+  ] as const
+  for (const [effect, status] of effects) {
+    const { expect } = await start(t, [{ ...effect, when: { paths: ['/admin'] } }])
+    for (const path of below) await expect([path, status])
+    for (const path of ['/', '/administrator', '/admin.css', '/a/admin']) await expect([path, 200])
+  }
+  const inFile = await start(t, [], { access: [{ path: '/admin/', passwordSecret: 'USERS' }] })
+  for (const path of below) await inFile.expect([path, 401], [path, 200, login])
+  const cases = [
+    ['/', '/a/b', undefined],
+    ['/login.php', '/login.php/x', '/login.php5'],
+    ['/:language/staff', '/de/staff/a', '/de/a/staff'],
+    ['/*/staff', '/a/b/staff/c/d', '/staff/a'],
+    ['/a/x*.php', '/a/x/b.php/c/d', '/a/b.php/x'],
+  ] as const
+  for (const [pattern, closed, open] of cases) {
+    const { expect } = await start(t, [{ action: 'block', when: { paths: [pattern] } }])
+    await expect([closed, 403])
+    if (open) await expect([open, 200])
+  }
+})
+
+test('an exception, an allow rule, a redirect and a limit cover nothing below their path', async t => {
+  const { expect } = await start(t, [
+    { ...password, when: { paths: ['/admin'] }, unless: { paths: ['/admin', '/admin/help'] } },
+    { action: 'allow', when: { paths: ['/admin/health'] } },
+    { action: 'redirect', to: '/new', when: { paths: ['/old'] } },
+    { action: 'limit', count: 1, periodS: 3600, when: { paths: ['/'] } },
+  ])
+  await expect(['/admin', 200], ['/admin.html', 200], ['/admin/help', 200], ['/admin/health', 200])
+  await expect(['/admin/a', 401], ['/admin/help/a', 401], ['/admin/health/a', 401])
+  await expect(['/old', 302], ['/old/a', 200], ['/', 200], ['/', 429])
+  const page = { when: { paths: ['/files'] }, unless: { paths: ['/files/:name/*'] } }
+  await (await start(t, [{ action: 'block', ...page }])).expect(['/files/', 403], ['/files/a', 200])
+})
+
 test('a rule covers earlier versions and tunnels, and unknown rules close both', async t => {
   const tunnel = at('home.shop.cdn.example.org')
   const ingress = {

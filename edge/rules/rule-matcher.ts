@@ -75,8 +75,8 @@ export class RuleMatcher {
     this.effect = effect
     this.when = when
     this.unless = unless
-    this.paths = (when.paths ?? unless.paths) && new RulePaths(when.paths, unless.paths)
     this.keepsOut = effectTraits[effect.action].keepsOut
+    this.paths = (when.paths ?? unless.paths) && new RulePaths(when.paths, unless.paths, this.keepsOut)
     this.#visitorTests = visitorTests(when, effect.action === 'allow')
     this.isForEverybody = this.#visitorTests.length === 0 && when.countries === undefined
     this.#exemptions = visitorTests(unless, effect.action !== 'allow')

@@ -2,19 +2,23 @@
 //
 // Servers differ in how they read a path: some ignore letter case, decode "%2F", or drop ";parameters". A rule
 // therefore applies if any such reading matches its paths, and an exception counts only if every reading matches it.
+//
+// A rule that keeps visitors out also covers everything below its paths. Exceptions never do.
 
-import { matchPattern, type Pattern, parsePattern, samplePath } from '../sites/path-pattern.ts'
+import { literalsMatch, matchPattern, type Pattern, parsePattern, samplePath } from '../sites/path-pattern.ts'
 
 export type Segments = readonly string[]
 
 export class RulePaths {
   readonly #patterns: readonly Pattern[]
   readonly #exceptions: readonly Pattern[]
+  readonly #keepsOut: boolean
 
   /** The patterns are valid. */
-  constructor(paths: readonly string[] = ['/*'], exceptions: readonly string[] = []) {
+  constructor(paths: readonly string[] = ['/*'], exceptions: readonly string[] = [], keepsOut = false) {
     this.#patterns = paths.map(foldedPatternOf)
     this.#exceptions = exceptions.map(foldedPatternOf)
+    this.#keepsOut = keepsOut
   }
 
   coversAny(readings: readonly Segments[]): boolean {
@@ -50,12 +54,34 @@ export class RulePaths {
     })
   }
 
-  readonly #isNamed = (segments: Segments): boolean => isIn(this.#patterns, segments)
+  readonly #isNamed = (segments: Segments): boolean => {
+    if (isIn(this.#patterns, segments)) return true
+    if (!this.#keepsOut) return false
+    if (this.#patterns.some(pattern => isBelowMatch(pattern, segments))) return true
+    // An origin may serve the page /admin also as /admin.html.
+    if (!segments.at(-1)?.endsWith('.html')) return false
+    const page = segments.with(-1, segments.at(-1)!.slice(0, -'.html'.length))
+    return isIn(this.#patterns, page) && !this.#isExcepted(page)
+  }
   readonly #isExcepted = (segments: Segments): boolean => isIn(this.#exceptions, segments)
 }
 
 const isIn = (patterns: readonly Pattern[], segments: Segments): boolean =>
   patterns.some(pattern => matchPattern(pattern, segments) !== undefined)
+
+/** Whether the pattern matches a folder above the path. Tries only one folder, so that the time stays linear. */
+function isBelowMatch(pattern: Pattern, segments: Segments): boolean {
+  const { before, star, after } = pattern
+  const depth =
+    star === undefined
+      ? before.length
+      : segments.findLastIndex(
+          (_, end) =>
+            segments[end - after.length - 1]?.endsWith(star.suffix) &&
+            literalsMatch(after, segments, end - after.length),
+        )
+  return depth >= 0 && depth < segments.length && isIn([pattern], segments.slice(0, depth))
+}
 
 const folded = (text: string): string => text.normalize('NFC').toLowerCase()
 

@@ -36,12 +36,6 @@ export function checkProxySettings(
   const secrets = secretNamesOf(proxy)
   if (secrets.length > 0)
     notes.push(`its rules need these secrets, or requests fail: ${secrets.join(', ')}; see inxt secret list`)
-  for (const { place, path } of foldersLeftOpen(proxy)) {
-    const folder = path.replace(/\/+$/, '')
-    const what = `${place}: "${path}" does not protect the paths below it: write "${folder}/*" for those`
-    if (folder === '' || folder === path) notes.push(what)
-    else errors.push(`${what}, or "${folder}" for this page alone`)
-  }
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
   const settingFiles = new Set<string>([failurePageName, smokeTestFile, ...ruleFiles])
   const pages = [...files].filter(path => !settingFiles.has(path))
@@ -72,17 +66,6 @@ function secretNamesOf({ origins, file }: ProxySettings): string[] {
 }
 
 const sampleOf = (path: string): string[] => samplePath(patternOf(path))
-
-/** Other servers read "/admin/" as a prefix, and here it is one page. A name with a dot is taken for a file. */
-function foldersLeftOpen(proxy: ProxySettings): { place: string; path: string }[] {
-  return proxy.file.access.flatMap((rule, i) => {
-    const coversBelow = (path: string): boolean =>
-      proxy.accessRulesFor([...sampleOf(path), 'x']).some(({ number }) => number === i + 1)
-    return rule.path
-      .filter(path => restricts(rule) && !/\*|\.[^/]*$/.test(path) && !coversBelow(path))
-      .map(path => ({ place: `access[${i}]`, path }))
-  })
-}
 
 /** At other CDNs the last matching rule wins. A star is tried with one segment and with many. */
 function overruledCachePaths(proxy: ProxySettings): string[] {

@@ -181,7 +181,7 @@ export function createMatcher(sources: readonly Source[]): Matcher {
 }
 
 /** Fast check, because most patterns do not match. */
-function literalsMatch(parts: readonly Part[], segments: readonly string[], from: number): boolean {
+export function literalsMatch(parts: readonly Part[], segments: readonly string[], from: number): boolean {
   for (let i = 0; i < parts.length; i++) {
     const { kind, text, prefix = '', suffix = '' } = parts[i]!
     const segment = segments[from + i]!

@@ -76,17 +76,9 @@ test('the file is compared with the rest of the site', () => {
   assert.match(notes, /need these secrets, or requests fail: USERS.*team\/a.pdf: anybody can read them/)
 })
 
-test('a folder that an access rule leaves open is named', () => {
-  const allow = (path: unknown) => check({ access: [{ path, allow: 'DE' }] })
-  assert.match(allow('/admin/')[0], /^access\[0\].*write "\/admin\/\*" for those, or "\/admin" for this page/)
-  assert.match(allow('/admin')[1], /write "\/admin\/\*"/)
-  assert.deepEqual(allow('/'), [
-    '',
-    'access[0]: "/" does not protect the paths below it: write "/*" for those',
-  ])
-  for (const path of ['/admin/*', '/admin*', '/a.pdf', ['/admin/', '/admin/*']])
-    assert.deepEqual(allow(path), ['', ''], `${path}`)
-  assert.deepEqual(check({ access: [{ path: '/login/', rate: '1/s' }] }), ['', ''])
+test('an access rule for a folder needs no star', () => {
+  for (const path of ['/admin', '/admin/', '/admin/*', '/admin*', '/a.pdf'])
+    assert.deepEqual(check({ access: [{ path, allow: 'DE' }] }), ['', ''], path)
 })
 
 test('a cache rule or a file that never applies is named', () => {

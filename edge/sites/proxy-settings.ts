@@ -47,11 +47,11 @@ export class ProxySettings {
     return first.done ? undefined : this.#cacheRules[first.value.index]
   }
 
-  /** Returns the rules that cover a path, for the checks of a publisher. */
+  /** Returns the rules that would protect a path, for the checks of a publisher. */
   accessRulesFor(segments: Segments): readonly NumberedAccessRule[] {
     this.#access ??= this.file.access.map((rule, i) => ({
       rule: { ...rule, number: i + 1 },
-      paths: new RulePaths(rule.path, rule.except),
+      paths: new RulePaths(rule.path, rule.except, true),
     }))
     const readings = readingsOf(segments)
     return this.#access.filter(({ paths }) => paths.coversAny(readings)).map(({ rule }) => rule)

@@ -1,4 +1,5 @@
-// Members add and remove rules. Each rule has a path of its own, and its fact is the status of that path.
+// Members add and remove rules. Each rule has a path of its own, and its fact is the status of a page at or
+// below that path.
 
 import { absent, type Fact, Violation } from './model.ts'
 import { impossible, type Steps } from './soak.ts'
@@ -22,11 +23,14 @@ export function ruleActions(): Steps {
         if (site === undefined) return impossible
         const [action, status] = soak.pick(Object.entries(statuses))!
         const path = `/${soak.unique('gate')}/`
+        const below = soak.pick(['', 'staff/list'])!
+        // Only a rule that keeps visitors out covers the pages below its path without a star.
+        const pattern = status === '302' || soak.chance(0.3) ? `${path}*` : path.slice(0, -1)
         const fact = soak.team.fact(`the rule for ${path} of ${site.name}`, async address => {
-          const page = await soak.browser.load(address, hostOf(site), path)
+          const page = await soak.browser.load(address, hostOf(site), path + below)
           return page.status === 404 ? absent : `status ${page.status}`
         })
-        const words = `rule add ${site.name} ${action} --path '${path}*'`
+        const words = `rule add ${site.name} ${action} --path '${pattern}'`
         const add = () => soak.as<{ id: string }>(soak.memberFor(site), words, { input: 'sesame' })
         const { result, json } = await fact.change(`status ${status}`, add)
         if (result !== 'confirmed') return undefined
