@@ -105,7 +105,8 @@ export const cacheSettings = {
     max: 4 * gib,
     description: 'Largest upload or response that the edge buffers between a slow visitor and an origin.',
     advice:
-      'Larger bodies are streamed, and occupy the origin for as long as they take. 0 turns buffering off.',
+      'Larger bodies are streamed, and occupy the origin for as long as they take. An upload without a length is ' +
+      'buffered up to origin.bufferTotalBytesMax. 0 turns buffering off.',
   },
   'origin.bufferTotalBytesMax': {
     default: 2 * gib,

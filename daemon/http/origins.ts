@@ -25,7 +25,6 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import type { OpenApplication, Service } from '../../services/host.ts'
-import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
 const proxyName = 'inxt'
@@ -152,7 +151,6 @@ export function openOrigins(
   return createOriginPull({
     ...proxyOptions(context),
     ...sources,
-    isEarlierVersion: context.folder === undefined ? undefined : earlierVersionsIn(context.folder),
     state: shared ?? openOriginState(context),
     connectionsMax: settings['origin.connectionsMax'],
     streamsPerSiteMax: settings['origin.streamsPerSiteMax'],

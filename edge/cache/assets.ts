@@ -1,8 +1,9 @@
 // Recognises pictures, styles, scripts and fonts that the edge could cache if they had a lifetime.
 
 import { type Field, fieldValue, hasField, type IngressRequest } from '../semantics/message.ts'
+import { fieldKindOf } from './credentials.ts'
 import { freshnessOf, noHeuristic } from './response-age.ts'
-import { forbidsStoring, isCredential, isOffered } from './storable.ts'
+import { forbidsStoring, isOffered } from './storable.ts'
 
 export const assetExtensions = 'css js mjs png jpg jpeg gif webp avif svg ico woff woff2 ttf otf'.split(' ')
 
@@ -30,7 +31,7 @@ export function isUncachedAsset(
   response: Parameters<typeof lacksLifetime>[0],
 ): boolean {
   if (request.method !== 'GET' || !isAssetPath(path)) return false
-  if (request.fields.some(([name]) => isCredential(name))) return false
+  if (request.fields.some(([name]) => fieldKindOf(name) === 'secret')) return false
   const how = fieldValue(response.fields, 'cache-status')?.split(',').at(-1) ?? ''
   return /fwd=(uri|vary)-miss/.test(how) && !how.includes('; stored') && lacksLifetime(response)
 }

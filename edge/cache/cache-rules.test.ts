@@ -123,7 +123,7 @@ describe('storing responses (RFC 9111 §3)', () => {
     sharesCookies = false,
   ): boolean =>
     storable({
-      request: { method, fields: request },
+      request: { method, target: '/', fields: request },
       response: { status, fields },
       freshness: fresh(fields, status),
       sharesCookies,
@@ -161,14 +161,14 @@ describe('storing responses (RFC 9111 §3)', () => {
     ['with Authorization and public', true, may(cc('max-age=60, public'), 200, [['Authorization', 'x']])],
     [
       'with Authorization and must-revalidate',
-      true,
+      false,
       may(cc('max-age=60, must-revalidate'), 200, [['Authorization', 'x']]),
     ],
     ['with Authorization and s-maxage', true, may(cc('s-maxage=60'), 200, [['Authorization', 'x']])],
     ['a response that sets a cookie', false, may([...cc('public, max-age=60'), ['Set-Cookie', 'a=b']])],
     ['one that may be shared', true, may([...cc('max-age=60'), ['Set-Cookie', 'a=b']], 200, [], 'GET', true)],
     ['one without a lifetime', false, may([etag, ['Set-Cookie', 'a=b']], 200, [], 'GET', true)],
-    ['a request with a cookie and a lifetime', true, may(cc('max-age=60'), 200, [['Cookie', 'a=b']])],
+    ['a request with a cookie and a lifetime', false, may(cc('max-age=60'), 200, [['Cookie', 'a=b']])],
     ['a request with a cookie, no lifetime', false, may([etag], 200, [['Cookie', 'a=b']])],
     ['a request with a cookie, lifetime 0', false, may([...cc('max-age=0'), etag], 200, [['Cookie', 'a=b']])],
   ]

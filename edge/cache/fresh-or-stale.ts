@@ -34,8 +34,8 @@ export function mayReplaceError(freshness: Freshness, staleMaxMs: number, now: n
 }
 
 /**
- * Whether a response that may replace an error may also replace one that is only late. A response without a lifetime
- * may belong to a long poll. The edge adds `no-cache` to requests while it may have missed a purge.
+ * Whether a response that may replace an error may also be served before an unhealthy origin has answered. One without
+ * a lifetime may belong to a long poll. The edge adds `no-cache` to requests while it may have missed a purge.
  */
 export function mayReplaceDelay({ lifetimeMs, directives }: Freshness, request: readonly Field[]): boolean {
   return (lifetimeMs > 0 || directives.has('stale-if-error')) && !requestDirectives(request).has('no-cache')

@@ -3,14 +3,14 @@
 // Media players and resumed downloads send only range requests. The cache stores no arbitrary parts (RFC 9111 §3.3,
 // §3.4): it fetches a small resource as a whole, and a large one in slices (sliced-file.ts).
 
-import { type Field, fieldValue } from '../semantics/message.ts'
+import { type Field, fieldValue, type IngressRequest } from '../semantics/message.ts'
 import type { ByteRange } from '../semantics/parse-range.ts'
 import { freshnessOf, noHeuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
 import { hasStatedLifetime, storable } from './storable.ts'
 
 interface PartialExchange {
-  readonly request: { readonly method: string; readonly fields: readonly Field[] }
+  readonly request: Pick<IngressRequest, 'method' | 'target' | 'fields' | 'proxied'>
   readonly response: {
     readonly status: number
     readonly fields: readonly Field[]

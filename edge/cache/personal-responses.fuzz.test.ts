@@ -17,6 +17,9 @@ const controls = [
   'must-revalidate',
   'max-age=soon',
   'stale-if-error=0',
+  'max-age=60',
+  'max-age=60, must-revalidate',
+  'max-age=60, stale-while-revalidate=600',
 ]
 
 const application = fc.record({
@@ -57,7 +60,7 @@ const round = fc.record({
 
 const settle = () => new Promise(setImmediate)
 
-test('if an origin states no lifetime, nobody gets the response of another user', async () => {
+test('unless an origin says that it is public, nobody gets the response of another user', async () => {
   await fc.assert(
     fc.asyncProperty(application, fc.array(round, { minLength: 2, maxLength: 8 }), async (app, rounds) => {
       let isFailing = false
@@ -90,10 +93,16 @@ test('if an origin states no lifetime, nobody gets the response of another user'
         gate.resolve()
         for (const [i, { status, text, fields, how }] of (await Promise.all(pending)).entries()) {
           const { user = '-', method, more } = visits[i]!
-          if (`${more}`.includes('only-if-cached')) assert.equal(status, 504)
-          else if (isFailing) assert.equal(status, 503, how)
+          const mayBeCached =
+            user === '-' && /max-age=60(?!, no-cache)/.test(`${app.control}`) && status < 500
+          if (`${more}`.includes('only-if-cached') && !mayBeCached) assert.equal(status, 504)
+          else if (isFailing && !mayBeCached) assert.equal(status, 503, how)
           else
-            assert.deepEqual([fieldValue(fields, 'owner'), text], [user, method === 'HEAD' ? '' : user], how)
+            assert.deepEqual(
+              [fieldValue(fields, 'owner'), method === 'HEAD' ? user : text],
+              [user, user],
+              how,
+            )
         }
         await settle()
         pass(1000 * pauseS)

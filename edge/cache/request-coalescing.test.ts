@@ -6,6 +6,7 @@ import { type Field, fieldValue } from '../semantics/message.ts'
 import { type Answer, bytes, cacheable, createTestCache, respond } from './testing-cache.ts'
 
 const personal = () => respond('page', ['Cache-Control', 'private'])
+const publicPage = () => respond('page', ['Cache-Control', 'public, max-age=60'])
 const withCookie = (i: number): Field[] => [['Cookie', `_ga=${i}`]]
 
 /** Creates a cache whose origin takes 20 s per response. */
@@ -32,14 +33,18 @@ function slowCache(answer: Answer) {
 }
 
 test('a crowd on two threads sends one request for a slow page, also with cookies and after a purge', async () => {
-  const { crowd, purge } = slowCache(() => cacheable('page'))
+  const { crowd, purge } = slowCache(publicPage)
   assert.deepEqual(await crowd(), [1, 1])
   purge()
   assert.deepEqual(await crowd('/', withCookie), [1, 1])
 })
 
 test('a crowd with cookies sends two requests for a slow page that is not yet known to be public', async () => {
-  assert.deepEqual(await slowCache(() => cacheable('page')).crowd('/', withCookie), [1, 2])
+  assert.deepEqual(await slowCache(publicPage).crowd('/', withCookie), [1, 2])
+})
+
+test('a crowd with cookies shares no page that has only a lifetime', async () => {
+  assert.deepEqual(await slowCache(() => cacheable('page')).crowd('/', withCookie), [1, 12])
 })
 
 test('a page is shared if it has no length, or takes longer than its lifetime', async () => {

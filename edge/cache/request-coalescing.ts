@@ -17,6 +17,7 @@ import { type Cancellation, Canceller, cancellationOf } from '../semantics/cance
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { fieldValue, hasField, isNamed, withChanges } from '../semantics/message.ts'
 import { controlOf } from './cdn-cache-control.ts'
+import { hasCredentials, isPublic } from './credentials.ts'
 import { useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
 import { PrivatePaths } from './private-paths.ts'
@@ -24,14 +25,7 @@ import { freshnessOf, type Heuristic } from './response-age.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { type Sharing, SharingHints } from './sharing-hints.ts'
 import { type FallbackOptions, StaleFallback } from './stale-fallback.ts'
-import {
-  forbidsStoring,
-  hasCredentials,
-  hasStatedLifetime,
-  isCookie,
-  isOffered,
-  storable,
-} from './storable.ts'
+import { forbidsStoring, hasStatedLifetime, isCookie, isOffered, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
 import { storeArriving } from './store-arriving.ts'
@@ -109,7 +103,7 @@ export class RequestCoalescer {
 
   /** `seen` is the stored response that the caller could not use. Rejects with the reason of the request's signal. */
   fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin, seen?: Stored): Promise<Outcome> {
-    // The copy of the public page must not replace a slow one that is known to be personal.
+    // The copy of the public page must not replace one that is known to be personal.
     const isPersonal = hasCredentials(request.fields) && this.#hints.obstacle(key, request) === 'private'
     if (seen === undefined || isPersonal || !this.fallback.replacesDelay(seen, request))
       return this.#fetch(key, request, fetchOrigin, seen)
@@ -424,14 +418,13 @@ export class RequestCoalescer {
     const { status } = response
     const fields = withDate(response.fields, receivedAt)
     const times = { requestedAt, receivedAt }
-    if (old !== undefined && !isError(status)) this.fallback.originAnswered(flight.key)
     if (status === 304 && old !== undefined) {
       discard(response.body)
       const cookies = sharesCookies ? [] : fields.filter(isCookie)
       const confirmed = fields.filter(field => !cookies.includes(field))
       const stored = { ...old, fields: updatedFields(old.fields, confirmed) }
       const freshness = freshnessOf(stored, times, heuristic)
-      const renewed = { ...stored, freshness }
+      const renewed = { ...stored, freshness, isPublic: isPublic(request, stored.fields, freshness) }
       if (storable({ request, response: stored, freshness, sharesCookies })) flight.renew(renewed)
       return { kind: 'stored', stored: renewed, status, cookies }
     }
@@ -456,7 +449,15 @@ export class RequestCoalescer {
     this.#privatePaths.noteStorable(request.target)
     const names = variantNames(fields, request.fields)
     const variant = variantOf(names, request.fields)
-    const head = { status, fields, freshness, names, variant, publicTarget: request.proxied?.publicTarget }
+    const head = {
+      status,
+      fields,
+      freshness,
+      names,
+      variant,
+      publicTarget: request.proxied?.publicTarget,
+      isPublic: isPublic(request, fields, freshness),
+    }
     const arriving = storeArriving(this.#options, flight, response, head)
     if (arriving === 'too long' && old !== undefined) store.invalidate(flight.key)
     if (typeof arriving === 'string')

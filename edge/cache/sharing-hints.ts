@@ -5,8 +5,8 @@
 
 import type { Notes } from '../../base/io/threads/notes.ts'
 import type { IngressRequest } from '../semantics/message.ts'
+import { hasCredentials } from './credentials.ts'
 import type { Store } from './response-store.ts'
-import { hasCredentials } from './storable.ts'
 
 /** `paused`: not shared for a reason that may pass, such as an error or a full disk. */
 export type Sharing = 'shared' | 'private' | 'paused'
@@ -37,7 +37,11 @@ export class SharingHints {
   /** Returns what the store, or an earlier slow response, suggests for a response that has not arrived. */
   expected(key: string, request: Request): 'shared' | 'private' | undefined {
     const pattern = patternOf(key)
-    if (this.#store.has(key) || this.#notes.get(`+${this.#nameOf(pattern, request)}`) > 0) return 'shared'
+    const { fields } = request
+    const isStored = hasCredentials(fields)
+      ? this.#store.find(key, fields) !== undefined
+      : this.#store.has(key)
+    if (isStored || this.#notes.get(`+${this.#nameOf(pattern, request)}`) > 0) return 'shared'
     return this.#notes.get(`-${this.#markName(pattern, request)}`) > 0 ? 'private' : undefined
   }
 

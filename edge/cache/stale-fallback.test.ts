@@ -4,7 +4,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { eventually } from '../../base/io/eventually.ts'
 import { cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
-import { noteConnection } from './stale-fallback.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { cacheable, createTestCache, readResponse, respond } from './testing-cache.ts'
 
@@ -18,13 +17,17 @@ async function hangingOrigin(
     respond(text.padEnd(sizeBytes), ['Cache-Control', control], ['ETag', `"${text}"`])
   const pending: ((response: IngressResponse) => void)[] = []
   let isHanging = false
-  const cache = createTestCache(request => {
-    if (!isHanging) return version('old')
-    return new Promise((resolve, reject) => {
-      cancellationOf(request).watch({ cancelled: reject })
-      pending.push(resolve)
-    })
-  }, options)
+  const health = { isFailing: false }
+  const cache = createTestCache(
+    request => {
+      if (!isHanging) return version('old')
+      return new Promise((resolve, reject) => {
+        cancellationOf(request).watch({ cancelled: reject })
+        pending.push(resolve)
+      })
+    },
+    { isUnhealthy: () => health.isFailing, ...options },
+  )
   for (const path of ['/a', '/b']) await cache.get(path)
   await nextTurn()
   isHanging = true
@@ -35,23 +38,39 @@ async function hangingOrigin(
     cache.pass(ms)
     return Promise.race([visit.then(({ text }) => text), nextTurn('waits')])
   }
-  return { ...cache, pending, version, textAfter }
+  return { ...cache, health, pending, version, textAfter }
 }
 
-test('visitors of a hanging origin get the stale copy, and the one fetch goes on', async () => {
-  const { get, send, addThread, pending, version, textAfter, pass, bugs } = await hangingOrigin()
+test('visitors wait for a healthy origin, however slow', async () => {
+  const options = { bodyBytesMax: fileBytesMin, bytesMax: 32 * fileBytesMin }
+  const requests = [{}, { method: 'HEAD' }, { fields: [['Range', 'bytes=0-']] }] as const
+  for (const control of ['max-age=60', 'max-age=60, stale-if-error=600'])
+    for (const more of requests) {
+      const { send, pending, version, textAfter } = await hangingOrigin(control, options, fileBytesMin)
+      const visit = send('/a', more).then(readResponse)
+      for (const ms of [2000, 2000, 50_000]) assert.equal(await textAfter(ms, visit), 'waits')
+      pending[0]!(version('new'))
+      assert.equal((await visit).text.trim(), 'new')
+    }
+})
+
+test('stale-while-revalidate spares visitors the wait', async () => {
+  const { get, textAfter } = await hangingOrigin('max-age=60, stale-while-revalidate=600')
+  assert.equal(await textAfter(0, get('/a')), 'old')
+})
+
+test('waiting visitors get the stale copy once the health check fails, and the one fetch goes on', async () => {
+  const { get, send, addThread, health, pending, version, textAfter, bugs } = await hangingOrigin()
   const leaving = new AbortController()
   const first = send('/a', { signal: leaving.signal }).then(readResponse)
   const joined = addThread().get('/a', ['Cache-Control', 'max-age=0'])
-  assert.equal(await textAfter(1400, first), 'waits')
-  assert.deepEqual([await textAfter(100, first), await textAfter(0, joined)], ['old', 'old'])
+  assert.equal(await textAfter(20_000, first), 'waits')
+  health.isFailing = true
+  assert.deepEqual([await textAfter(1000, first), await textAfter(0, joined)], ['old', 'old'])
   leaving.abort()
   assert.deepEqual([await textAfter(0, get('/a')), pending.length], ['old', 1])
-  assert.deepEqual([await textAfter(0, get('/b')), pending.length], ['waits', 2], 'only /a is slow')
   pending[0]!(version('new'))
   await eventually('the copy is refreshed', async () => (await get('/a')).text === 'new')
-  pass(70_000)
-  assert.equal(await textAfter(0, get('/a')), 'waits', 'the page is quick again')
   assert.deepEqual(bugs, [])
 })
 
@@ -74,8 +93,9 @@ test('no copy stands in that the origin, the owner or the request forbids', asyn
 })
 
 test('a copy that is purged during the wait replaces neither the delay nor the error', async () => {
-  const { get, state, pending, textAfter } = await hangingOrigin()
+  const { get, state, health, pending, textAfter } = await hangingOrigin()
   const visit = get('/a')
+  health.isFailing = true
   state.storeOf('shop').purge('all')
   assert.equal(await textAfter(2000, visit), 'waits')
   pending[0]!({ ...respond('failed'), status: 503 })
@@ -102,7 +122,7 @@ test('the copy replaces the error for a range without a second request', async (
 })
 
 test('a late private page of a signed-in visitor ends the use of the copy only for such visitors', async () => {
-  const { get, pending, textAfter } = await hangingOrigin()
+  const { get, pending, textAfter } = await hangingOrigin('public, max-age=60', { isUnhealthy: () => true })
   assert.equal(await textAfter(1500, get('/a', ['Cookie', 'session=1'])), 'old')
   pending[0]!(respond('yours', ['Cache-Control', 'private']))
   await nextTurn()
@@ -117,7 +137,7 @@ test('while the origin fails its health check, nobody waits', async () => {
 })
 
 test('a late response that may not be stored ends the use of the copy', async () => {
-  const { get, pending, textAfter } = await hangingOrigin()
+  const { get, pending, textAfter } = await hangingOrigin('max-age=60', { isUnhealthy: () => true })
   assert.equal(await textAfter(1500, get('/a')), 'old')
   pending[0]!(respond('yours', ['Cache-Control', 'private']))
   await nextTurn()
@@ -129,7 +149,7 @@ test('HEAD and ranges get the copy too', async () => {
     [{ method: 'HEAD' }, 'old'],
     [{ fields: [['Range', 'bytes=1-']] }, 'ld'],
   ] as const) {
-    const { send, textAfter } = await hangingOrigin()
+    const { send, textAfter } = await hangingOrigin('max-age=60', { isUnhealthy: () => true })
     assert.equal(await textAfter(1500, send('/a', more).then(readResponse)), text)
   }
 })
@@ -165,16 +185,4 @@ test('a 304 that ends the lifetime of a copy also ends its use in outages', asyn
   assert.equal((await get('/')).text, 'page')
   response = { ...respond('down'), status: 503 }
   assert.equal((await get('/')).status, 503)
-})
-
-test('handshakes and distance do not count as silence, up to a limit', async () => {
-  const { get, state, textAfter } = await hangingOrigin()
-  for (const [path, connectMs, patienceMs] of [
-    ['/a', 330, 2160],
-    ['/b', 7000, 3000],
-  ] as const) {
-    noteConnection(state.of('shop', '').hints, connectMs)
-    const visit = get(path)
-    assert.deepEqual([await textAfter(patienceMs - 1, visit), await textAfter(1, visit)], ['waits', 'old'])
-  }
 })

@@ -1,7 +1,6 @@
-// Serves a stale response while the origin hangs or is unhealthy, like Varnish's grace.
+// Serves a stale response in place of an error, or while the origin fails its health check, like Varnish's grace.
 //
-// A visitor waits briefly for the origin. After such a wait for the same URL has timed out, or while the origin fails
-// its health check, nobody waits: the stale response is served at once, and refreshed in the background.
+// A slow origin is not a failing one: its visitors wait, as with nginx, however long it takes.
 
 import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -25,18 +24,8 @@ export interface FallbackOptions {
   readonly isUnhealthy?: () => boolean
 }
 
-/** For the origin's own work. A visitor near it has a response within 2 s. */
-const patienceMs = 1500
-/** An overloaded origin is also slow to accept connections. This covers three round trips around the world. */
-const travelMsMax = 1500
-const travelNote = 'travel'
-/** A URL counts as hanging for this long, unless the origin answers its revalidation earlier. */
-const hangingMs = 60_000
-
-/** Handshakes take at least one round trip, and a request takes one more. Below 10 ms, no note is needed. */
-export function noteConnection(hints: Notes, connectMs: number): void {
-  hints.set(travelNote, connectMs < 10 ? 0 : Math.min(2 * connectMs, travelMsMax))
-}
+/** How often a waiting request looks at the origin's health. */
+const healthIntervalMs = 1000
 
 export class StaleFallback {
   readonly #options: FallbackOptions
@@ -55,27 +44,24 @@ export class StaleFallback {
     return mayReplaceDelay(head.freshness, request.fields) && this.replacesError(head, request)
   }
 
-  /** Returns the stale response at once, if the URL is known to hang, or the origin to fail. */
+  /** Returns the stale response if the origin fails its health check. */
   atOnce(key: string, request: IngressRequest): Stored | undefined {
-    const { hints, now, isUnhealthy } = this.#options
-    return hints.get(this.#noteName(key)) > now() || isUnhealthy?.() ? this.#find(key, request) : undefined
+    return this.#options.isUnhealthy?.() ? this.#find(key, request) : undefined
   }
 
-  /** Returns the stale response if `pending` takes too long, and undefined as soon as that settles. */
+  /** Returns the stale response once the origin fails its health check, and undefined as soon as `pending` settles. */
   async insteadOf(
     pending: Promise<unknown>,
     key: string,
     request: IngressRequest,
   ): Promise<Stored | undefined> {
-    const { hints, now } = this.#options
     const settled = pending.then(
       () => true,
       () => true,
     )
-    if (await within(this.#options, patienceMs + hints.get(travelNote), settled)) return undefined
-    const stored = this.#find(key, request)
-    if (stored !== undefined) hints.set(this.#noteName(key), now() + hangingMs)
-    return stored
+    while (!(await within(this.#options, healthIntervalMs, settled)))
+      if (this.#options.isUnhealthy?.()) return this.#find(key, request)
+    return undefined
   }
 
   /** Returns the stale response if it may replace an error. It may have been purged while the origin was failing. */
@@ -85,14 +71,6 @@ export class StaleFallback {
     if (stored === undefined || !this.replacesError(stored, request)) return undefined
     meter.count('cache.staleOnError')
     return stored
-  }
-
-  originAnswered(key: string): void {
-    this.#options.hints.set(this.#noteName(key), 0)
-  }
-
-  #noteName(key: string): string {
-    return `hanging ${this.#options.store.hashOf(key)}`
   }
 
   /** Looks the response up again, because the one that the caller has seen may have been purged since. */

@@ -4,9 +4,9 @@
 // for use without asking. The RFC allows more (§4.2.2, §7.3). Even a revalidated copy may be another user's: an origin
 // answers 304 if this user's file is older than that copy, or has the same version number.
 
-import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, hasField, type IngressRequest } from '../semantics/message.ts'
 import type { Control } from './cdn-cache-control.ts'
+import { hasCredentials, isMarkedPublic, isPublic } from './credentials.ts'
 import { varyNames } from './match-vary.ts'
 import { parseDirectives, secondsOf } from './parse-cache-control.ts'
 import type { Freshness } from './response-age.ts'
@@ -18,7 +18,7 @@ const understood = new Set([
 ])
 
 interface Exchange {
-  readonly request: Pick<IngressRequest, 'method' | 'fields' | 'proxied'>
+  readonly request: Pick<IngressRequest, 'method' | 'target' | 'fields' | 'proxied'>
   readonly response: { readonly status: number; readonly fields: readonly Field[] }
   readonly freshness: Freshness
   /** Whether responses that set a cookie may be stored if the origin states their lifetime. */
@@ -38,14 +38,13 @@ export function storable({ request, response, freshness, sharesCookies }: Exchan
   if (request.method !== 'GET' || status < 200 || status === 206 || status === 304) return false
   if (parseDirectives(fieldLines(request.fields, 'cache-control')).has('no-store')) return false
   if (directives.has('must-understand') && !understood.has(status)) return false
-  if (forbidsStoring(freshness) || varyNames(fields) === '*') return false
-  if (fieldLines(request.fields, 'authorization').length > 0 && !allowsAuthorized(freshness)) return false
-  if (hasStatedLifetime(freshness)) return sharesCookies || !fields.some(isCookie)
-  return (
-    isOffered({ status, fields, freshness }, request) &&
-    !fields.some(isCookie) &&
-    !hasCredentials(request.fields)
-  )
+  const varied = varyNames(fields)
+  if (forbidsStoring(freshness) || varied === '*') return false
+  if (hasField(request.fields, 'authorization') && !isMarkedPublic(fields, freshness)) return false
+  const isKnown = hasCredentials(request.fields, varied)
+  if (!hasStatedLifetime(freshness))
+    return isOffered({ status, fields, freshness }, request) && !fields.some(isCookie) && !isKnown
+  return (sharesCookies || !fields.some(isCookie)) && (!isKnown || isPublic(request, fields, freshness))
 }
 
 /** Whether the response has a lifetime, or the origin or a cache rule lets the edge serve it stale. */
@@ -63,23 +62,8 @@ export function isOffered(
 
 const staleDirectives = ['stale-while-revalidate', 'stale-if-error']
 
-/** §3.5: responses to requests with credentials are private unless the origin says otherwise. */
-function allowsAuthorized({ directives }: Freshness): boolean {
-  return ['public', 's-maxage', 'must-revalidate'].some(name => directives.has(name))
-}
-
 export function isCookie([name]: Field): boolean {
   return /^set-cookie2?$/i.test(name)
-}
-
-/** Many APIs take credentials in a field of their own, such as X-API-Key or Private-Token, and send no Vary. */
-export const isCredential = memoized(name =>
-  /auth(?!ority)|token|key|session|secret|password|jwt/i.test(name),
-)
-
-/** Whether the request visibly identifies its user. Any other request may do so too. */
-export function hasCredentials(fields: readonly Field[]): boolean {
-  return hasField(fields, 'cookie') || fields.some(([name]) => isCredential(name))
 }
 
 /** Whether the origin or a cache rule states that shared caches may use the response for some time without asking. */

@@ -1,9 +1,10 @@
 // A response in the cache, and the requests that it can answer (RFC 9111 §4.1).
 
 import { type Field, hasField, type PreparedFields } from '../semantics/message.ts'
+import { hasCredentials, variantField } from './credentials.ts'
 import { matchesVariant, varyNames } from './match-vary.ts'
 import type { Freshness } from './response-age.ts'
-import { hasCredentials, hasStatedLifetime } from './storable.ts'
+import { hasStatedLifetime } from './storable.ts'
 import type { StoredBody } from './store/stored-body.ts'
 
 export interface Head {
@@ -14,6 +15,8 @@ export interface Head {
   /** Fields named by Vary, and their normalised values in the request. */
   readonly names: readonly string[]
   readonly variant: string
+  /** Whether the response is the same for all users, as `isPublic` of credentials.ts has it. */
+  readonly isPublic: boolean
   /** The path and query that the visitor requested, which a purge compares. */
   readonly publicTarget?: string | undefined
 }
@@ -34,14 +37,12 @@ export interface Stored extends Readable {
   readonly body: StoredBody
 }
 
-/** A request with credentials gets no response that is stored without a stated lifetime: its own may be personal. */
+/** A request with credentials gets only public responses with a stated lifetime: its own may be personal. */
 export function matches(stored: Head, request: readonly Field[]): boolean {
-  if (!hasStatedLifetime(stored.freshness) && hasCredentials(request)) return false
+  const isForAll = stored.isPublic && hasStatedLifetime(stored.freshness)
+  if (!isForAll && hasCredentials(request, stored.names)) return false
   return matchesVariant(stored.fields, stored.variant, stored.names, request)
 }
-
-/** The edge adds this field to a request whose cache rule separates visitors. The origin never gets it. */
-export const variantField = 'inxt-variant'
 
 export function variantNames(fields: readonly Field[], request: readonly Field[]): readonly string[] {
   const varied = varyNames(fields)

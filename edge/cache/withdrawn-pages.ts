@@ -6,11 +6,12 @@
 
 import { within } from '../../base/concurrency/within.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import { hasCredentials } from './credentials.ts'
 import { variantOf } from './match-vary.ts'
 import { freshForMs, freshnessOf, type Heuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
 import type { FallbackOptions } from './stale-fallback.ts'
-import { forbidsStoring, hasCredentials, isOffered, storable } from './storable.ts'
+import { forbidsStoring, isOffered, storable } from './storable.ts'
 import { type Head, matches, variantNames } from './stored-response.ts'
 
 interface Options extends Pick<FallbackOptions, 'store' | 'hints' | 'now' | 'after'> {
@@ -86,7 +87,11 @@ export class WithdrawnPages {
       if (isRemoval(status)) return true
       if (!endsFresh && freshForMs(copy.freshness, now()) > 0) return false
       if (request.proxied?.bypassesCache) return false
-      return matches(copy, request.fields) || !(isPersonal || isForOtherVariant(copy, request, response))
+      // A user's refusal also ends a copy that only strangers may get.
+      return (
+        matches({ ...copy, isPublic: true }, request.fields) ||
+        !(isPersonal || isForOtherVariant(copy, request, response))
+      )
     }
     const hasEnded = (isSaved && endsFresh) || copies.some(isEnded)
     if (hasEnded || endsFresh) {
@@ -98,12 +103,12 @@ export class WithdrawnPages {
   }
 
   /** Only a complete response to GET has all fields. What the request forbids says nothing about the page. */
-  #isUnstorable({ method, proxied }: IngressRequest, { status, fields }: IngressResponse): boolean {
+  #isUnstorable({ method, target, proxied }: IngressRequest, { status, fields }: IngressResponse): boolean {
     const { now, heuristic, sharesCookies } = this.#options
     const receivedAt = now()
     const response = { status, fields: withDate(fields, receivedAt) }
     const freshness = freshnessOf(response, { requestedAt: receivedAt, receivedAt }, heuristic)
-    const request = { method, fields: [], ...(proxied && { proxied }) }
+    const request = { method, target, fields: [], ...(proxied && { proxied }) }
     if (method === 'GET' && status !== 206 && status !== 304)
       return !storable({ request, response, freshness, sharesCookies })
     const statesLifetime = freshness.explicit || freshness.directives.has('no-cache')

@@ -123,7 +123,6 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
   readonly path: string
   readonly fields: readonly Field[]
   readonly body: OriginRequest['body']
-  readonly streamsUpload: boolean | undefined
   readonly upgrade: string | undefined
   readonly client: string
   readonly trace: OriginRequest['trace']
@@ -136,7 +135,6 @@ class ForwardedRequest extends CancellableRequest implements OriginRequest {
     this.path = pathOf(received.target) ?? '*'
     this.fields = fields
     this.body = body
-    this.streamsUpload = received.proxied?.streamsUpload
     this.upgrade = upgradeOf(received)
     this.client = received.client
     this.trace = received.trace
@@ -208,8 +206,16 @@ export function originFailed(outcome: OriginFailure): IngressResponse {
   return { ...failurePage(outcome), isOriginUnreachable }
 }
 
-function failurePage({ failure, what, isStopped }: OriginFailure): IngressResponse {
+function failurePage({ failure, what, isStopped, needsLength }: OriginFailure): IngressResponse {
   if (failure === 'refused') return originRefused(what)
+  if (needsLength)
+    return errorPage({
+      status: 411,
+      title: 'The upload needs a length',
+      what: `The request has no Content-Length, and ${what}.`,
+      meaning: 'Nothing was sent to the origin server, which might read such an upload as empty.',
+      hint: 'Send Content-Length. The owner of the site can allow streaming with "buffer": false in _proxy.json.',
+    })
   if (isStopped)
     return errorPage({
       status: 503,

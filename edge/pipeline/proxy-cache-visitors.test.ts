@@ -53,7 +53,7 @@ describe('what belongs to one visitor', () => {
     assert.deepEqual([await cookies(), await cookies()], [['session=2'], ['session=2']])
   })
 
-  test('a page for a cookie is shared only if the origin states a lifetime', async () => {
+  test('a page for a cookie is shared only if the origin calls it public', async () => {
     const heuristic = { share: 0.1, lifetimeMaxMs: 60_000 }
     const guessed = createTestCache(request => respond(cookieOf(request), lastModified), { heuristic })
     assert.equal((await guessed.get('/', cookie('alice'))).text, 'alice')
@@ -61,7 +61,9 @@ describe('what belongs to one visitor', () => {
     assert.equal((await guessed.get('/')).text, 'nobody')
     assert.equal((await guessed.get('/')).how?.split(';')[1], ' hit')
     assert.equal((await guessed.get('/', cookie('bob'))).text, 'bob', 'nor does he get the anonymous page')
-    const stated = createTestCache(request => cacheable(cookieOf(request)))
+    const stated = createTestCache(request =>
+      respond(cookieOf(request), ['Cache-Control', 'public, max-age=60']),
+    )
     assert.equal((await stated.get('/', cookie('alice'))).text, 'alice')
     assert.equal((await stated.get('/', cookie('bob'))).text, 'alice')
   })

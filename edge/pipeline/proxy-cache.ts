@@ -6,6 +6,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { controlOf } from '../cache/cdn-cache-control.ts'
+import { hasCredentials, isPublic } from '../cache/credentials.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
 import { cacheableBytesOf } from '../cache/partial-responses.ts'
@@ -260,7 +261,8 @@ class CacheRequest {
         const confirmed = sharesCookies ? fields : fields.filter(field => !isCookie(field))
         const updated = { ...stored, fields: updatedFields(stored.fields, withDate(confirmed, receivedAt)) }
         const freshness = freshnessOf(updated, { requestedAt, receivedAt }, heuristic)
-        flight.renew({ ...updated, freshness })
+        const renewed = { ...updated, freshness, isPublic: isPublic(request, updated.fields, freshness) }
+        if (renewed.isPublic || !hasCredentials(request.fields, stored.names)) flight.renew(renewed)
       } else store.invalidate(this.#key)
     }
     return this.#withStatus(response, 'method')

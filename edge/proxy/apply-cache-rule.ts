@@ -5,8 +5,8 @@
 // personal.
 
 import { controlOf } from '../cache/cdn-cache-control.ts'
-import { forbidsStoring, isCookie, isCredential } from '../cache/storable.ts'
-import { variantField } from '../cache/stored-response.ts'
+import { anonymousMark, fieldKindOf, variantField } from '../cache/credentials.ts'
+import { forbidsStoring, isCookie } from '../cache/storable.ts'
 import type { IngressStep } from '../request-context.ts'
 import { type Field, fieldLines, type IngressRequest, isNamed } from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
@@ -24,13 +24,17 @@ export function applyCacheRule(rule: CacheRule, { target, fields, proxied }: Ori
     return { target, fields, proxied: { ...proxied, bypassesCache: true } }
   const keyed = cookies.filter(cookie => isListed(cookie, rule.keyCookies))
   const kept = cookies.filter(cookie => keyed.includes(cookie) || !isListed(cookie, rule.ignoreCookies))
-  const isAnonymous = kept.length === keyed.length && !fields.some(([name]) => isCredential(name))
+  const kinds = fields.map(([name]) => fieldKindOf(name))
+  // With a lifetime, the owner vouches for the application's own fields.
+  const hasKey = kinds.includes('secret') || (kinds.includes('custom') && rule.lifetime === undefined)
+  const isAnonymous = kept.length === keyed.length && !hasKey
   const lifetimeS = isAnonymous ? rule.lifetime : undefined
   const replaced = ['cookie', variantField, ...(rule.ignoreReloads ? ['cache-control', 'pragma'] : [])]
   const sent = fields.filter(([name]) => !replaced.includes(name.toLowerCase()))
   if (kept.length > 0) sent.push(['Cookie', kept.join('; ')])
+  const variant = isAnonymous ? `${anonymousMark};${lifetimeS}` : 'known'
   if (rule.lifetime !== undefined || rule.keyCookies.length > 0)
-    sent.push([variantField, encodeURIComponent(`${lifetimeS};${keyed.join(';')}`)])
+    sent.push([variantField, encodeURIComponent(`${variant};${keyed.join(';')}`)])
   const publicTarget = withKeptQuery(proxied.publicTarget, rule)
   const dropped = parametersOf(proxied.publicTarget).filter(parameter => !isKept(parameter, rule))
   return {

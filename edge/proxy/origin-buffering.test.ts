@@ -55,24 +55,30 @@ test('an upload reaches the origin when it is complete, with its length', async 
   }
 })
 
-test('an upload that pauses is streamed, because its client may be waiting for the response', async t => {
-  const { finish, seen, passTime } = await beginUpload(t, {})
-  await eventually('the request arrives', () => {
-    passTime()
-    return seen.length === 1
-  })
-  await finish()
-})
-
-test('a form, or an upload with a length, is buffered despite a pause', async t => {
-  for (const headers of [{ 'content-type': 'multipart/form-data' }, { 'content-length': 600_000 }]) {
+test('an upload is buffered despite a pause, also if it has no length', async t => {
+  for (const headers of [{}, { 'content-type': 'multipart/form-data' }, { 'content-length': 600_000 }]) {
     const { files, pull } = countingFiles()
     const { finish, seen, send, passTime } = await beginUpload(t, { pull }, headers)
     await eventually('the body is in a file', () => files.size === 1)
     for (let i = 0; i < 10; i++) await send('/').then(passTime)
     assert.equal(seen.length, 10)
     await finish()
+    assert.equal(seen[10]!.headers['content-length'], '600000')
   }
+})
+
+test('an upload without a length gets one even above the limit for one body', async t => {
+  const { finish, seen } = await beginUpload(t, { pull: countingFiles({ bytesMax: 100_000 }).pull })
+  await finish()
+  assert.equal(seen[0]!.headers['content-length'], '600000')
+})
+
+test('an upload without a length is refused if the edge has no room for it', async t => {
+  const { files, pull } = countingFiles({ totalBytesMax: 100_000 })
+  const { upload, seen } = await beginUpload(t, { pull })
+  const [response] = await once(upload, 'response')
+  assert.deepEqual([response.statusCode, seen.length, files.size], [411, 0, 0])
+  upload.destroy()
 })
 
 test('an upload that breaks off never reaches the origin', async t => {
@@ -91,10 +97,13 @@ const streamed: [why: string, site: TestSite, headers?: object, shortages?: numb
     { pull: countingFiles({ bytesMax: 599_999 }).pull },
     { 'content-length': 600_000 },
   ],
-  ['it grows too large', { pull: countingFiles({ bytesMax: 100_000 }).pull }],
-  ['the edge has no room', { pull: countingFiles({ totalBytesMax: 100_000 }).pull }, {}, 1],
+  [
+    'the edge has no room',
+    { pull: countingFiles({ totalBytesMax: 100_000 }).pull },
+    { 'content-length': 600_000 },
+    1,
+  ],
   ['it is a stream of messages', {}, { 'content-type': 'application/connect+proto' }],
-  ['it has no length, and release 0.4.0 has served the version', { pull: { isEarlierVersion: () => true } }],
   ['the owner says so', { settings: { buffer: false } }],
 ]
 for (const [why, site, headers, shortages] of streamed)

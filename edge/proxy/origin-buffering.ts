@@ -1,9 +1,8 @@
 // Keeps slow visitors from holding the workers of an origin, like nginx's proxy_request_buffering and proxy_buffering.
 //
 // A request is sent once its body has arrived, and with its length, without which Django reads no body. A response is
-// read ahead of a slow visitor. Whatever exceeds the limits is streamed.
+// read ahead of a slow visitor. Whatever exceeds the limits is streamed, except an upload without a length.
 
-import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
@@ -20,7 +19,7 @@ import {
 import { Spool, type SpoolFile, type SpoolOptions } from './spool.ts'
 
 export interface Buffers {
-  /** Limit on one body. */
+  /** Limit on one body, other than an upload without a length. */
   readonly bytesMax: number
   /** Limits for all sites and threads together. */
   readonly totalBytesMax: number
@@ -44,9 +43,11 @@ const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
 const unreadMsMax = 600_000
 /** Messages of these types are meant to be read as they arrive. */
 const streamTypes = /^(text\/event-stream|application\/connect\+|multipart\/x-mixed-replace)/i
-const formTypes = /^(multipart\/form-data|application\/x-www-form-urlencoded)/i
-/** A client that sends nothing in such an interval may be waiting for the response. */
-const pauseMs = 5000
+const noRoom: OriginFailure = {
+  failure: 'busy',
+  what: 'the edge has no room for the upload',
+  needsLength: true,
+}
 
 export function withBuffering(origin: Origin, site: string, options: BufferingOptions): Origin {
   const { buffers, counts, meter, after } = options
@@ -58,6 +59,7 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     onShortage: () => meter.count('origin.unbuffered'),
   })
   const [uploads, downloads] = [spoolsOf(`uploads ${site}`), spoolsOf(`downloads ${site}`)]
+  const unsizedUploads = { ...uploads, bytesMax: buffers.totalBytesMax }
   const isStreamed = (fields: readonly Field[]): boolean =>
     Number(fieldValue(fields, 'content-length')) > buffers.bytesMax ||
     isGrpc(fields) ||
@@ -71,13 +73,14 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     })
   const upload = async (request: OriginRequest, source: AsyncIterable<Uint8Array>): Promise<Outcome> => {
     const cancellation = cancellationOf(request)
-    const body = new Spool(source[Symbol.asyncIterator](), uploads, cancellation)
+    const hasLength = hasField(request.fields, 'content-length')
+    const body = new Spool(source[Symbol.asyncIterator](), hasLength ? uploads : unsizedUploads, cancellation)
     let outcome: Outcome = { failure: 'broken', what: 'the body of the request did not arrive completely' }
     try {
-      const state = await (mayBeTwoWay(request.fields) ? filledOrPaused(body, after) : body.filled)
+      const state = await body.filled
       if (cancellation.reason !== undefined) throw cancellation.reason
-      const getsLength = state === 'whole' && !hasField(request.fields, 'content-length')
-      const length: Field[] = getsLength ? [['Content-Length', String(body.receivedBytes)]] : []
+      if (state === 'full' && !hasLength) return noRoom
+      const length: Field[] = hasLength ? [] : [['Content-Length', String(body.receivedBytes)]]
       if (state !== 'failed')
         outcome = await send(withChanges(request, { body, fields: [...request.fields, ...length] }))
       return outcome
@@ -90,23 +93,10 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     name: origin.name,
     request(request) {
       const { body, upgrade, fields } = request
-      const isUnbuffered = request.streamsUpload && !hasField(fields, 'content-length')
-      return body === undefined || upgrade !== undefined || isUnbuffered || isStreamed(fields)
+      return body === undefined || upgrade !== undefined || isStreamed(fields)
         ? send(request)
         : upload(request, body)
     },
-  }
-}
-
-const mayBeTwoWay = (fields: readonly Field[]): boolean =>
-  !hasField(fields, 'content-length') && !formTypes.test(fieldValue(fields, 'content-type') ?? '')
-
-async function filledOrPaused(body: Spool, after: Clock['after']) {
-  for (;;) {
-    const before = body.receivedBytes
-    const state = await within({ after }, pauseMs, body.filled)
-    if (state !== undefined) return state
-    if (body.receivedBytes === before) return 'paused'
   }
 }
 

@@ -30,8 +30,6 @@ export interface OriginRequest {
   readonly path: string
   readonly fields: readonly Field[]
   readonly body: AsyncIterable<Uint8Array> | undefined
-  /** Whether a body without a length is sent on as it arrives. */
-  readonly streamsUpload?: boolean | undefined
   /** The requested protocol, such as 'websocket'. */
   readonly upgrade: string | undefined
   /** The IP address of the visitor. */
@@ -91,6 +89,8 @@ export interface OriginFailure {
   readonly isOfHost?: boolean
   /** Whether the origin is an application that its owner has stopped. */
   readonly isStopped?: boolean
+  /** For 'busy': the upload would pass if the client stated its length. */
+  readonly needsLength?: boolean
 }
 
 /** Whether the origin may have acted on a request that failed in this way. */
@@ -186,7 +186,7 @@ const replacedFields = new RegExp(
 )
 /** CGI, PHP and WSGI give "X_Real_IP" the same name as "X-Real-IP". PHP does so for "X.Real.IP" too. */
 export const spelling = memoized(name => name.toLowerCase().replace(/[^a-z0-9]/g, '-'))
-const isReplaced = memoized(name => replacedFields.test(spelling(name)))
+export const isReplaced = memoized(name => replacedFields.test(spelling(name)))
 
 /**
  * The fields that are sent to the origin. `name` identifies this proxy in CDN-Loop. With `passesHost` the origin gets

@@ -27,8 +27,6 @@ import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 export interface OriginPullOptions extends SiteOriginsOptions {
   /** Returns a key that changes with the owner of a name, so that the next owner gets no cached response. */
   readonly tenureOf?: ((label: string) => string) | undefined
-  /** Whether release 0.4.0, which buffered no uploads, has served a version. */
-  readonly isEarlierVersion?: ((label: string, root: string) => boolean) | undefined
 }
 
 /** The response of a site's origin. Rejects only with the reason of the request's signal. */
@@ -89,7 +87,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const { origin, paths } = target
     const settings = required(context, 'rules').proxy?.origins.get(origin)
     const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
-    const changes = changesFor(context, target, knowsPurges, options)
+    const changes = changesFor(context, target, knowsPurges)
     if (request.isFromEdge && isForRelay(request)) {
       // The other edge has decided that no stored response may answer.
       const proxied = { ...changes.proxied, bypassesCache: true }
@@ -131,16 +129,12 @@ function changesFor(
   context: RequestContext,
   { path, alias }: OriginTarget,
   knowsPurges: PurgeKnowledge,
-  { isEarlierVersion }: OriginPullOptions,
 ): OriginChanges {
   const { method, fields, addedFields, check } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
   const plain = { target: path, fields, proxied: { publicTarget, alias } }
-  if (method !== 'GET' && method !== 'HEAD') {
-    const { label, root } = required(context, 'site')
-    const streamsUpload = isEarlierVersion?.(label, root) ?? false
-    return { ...plain, proxied: { publicTarget, alias, bypassesCache: !!addedFields?.length, streamsUpload } }
-  }
+  if (method !== 'GET' && method !== 'HEAD')
+    return { ...plain, proxied: { publicTarget, alias, bypassesCache: !!addedFields?.length } }
   if (addedFields?.length || check !== undefined)
     return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
   const rule = context.rules?.proxy?.cacheRuleFor(segments)

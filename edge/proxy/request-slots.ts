@@ -30,8 +30,6 @@ export interface SlotOptions extends OriginSlotOptions {
   readonly crowdedAt?: number
   /** Called for each refusal. */
   readonly onFull?: () => void
-  /** Called for the first response on each connection. */
-  readonly onConnected?: (connectMs: number) => void
 }
 
 type Outcome = OriginAnswer | OriginFailure
@@ -213,7 +211,6 @@ class Running {
     const { slots, options } = this.#shared
     this.#isAnswered = true
     slots.headArrived(this.#turn, outcome, options.now())
-    if (!('failure' in outcome) && outcome.connectMs) options.onConnected?.(outcome.connectMs)
     if ('failure' in outcome || outcome.whole !== undefined) this.#release()
     else this.#followBody(outcome)
   }

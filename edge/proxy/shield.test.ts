@@ -61,13 +61,37 @@ test('an edge that has seen a 404 does not take the copy of the shield', async t
 
 test('an edge does not take a copy whose lifetime the shield has guessed', async t => {
   const fields = { 'last-modified': new Date(0).toUTCString() }
-  const answer: RequestListener = ({ headers }, to) => to.writeHead(200, fields).end(headers['x-customer'])
+  const answer: RequestListener = ({ headers }, to) => to.writeHead(200, fields).end(headers.customer)
   const { send, shield } = await shielded(t, answer, 'root', {
     heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
   })
-  await shield.send('/file', { headers: { 'x-customer': 'a' } })
-  assert.equal((await shield.send('/file', { headers: { 'x-customer': 'b' } })).text, 'a')
-  assert.equal((await send('/file', { headers: { 'x-customer': 'b' } })).text, 'b')
+  await shield.send('/file', { headers: { customer: 'a' } })
+  assert.equal((await shield.send('/file', { headers: { customer: 'b' } })).text, 'a')
+  assert.equal((await send('/file', { headers: { customer: 'b' } })).text, 'b')
+})
+
+test('an edge takes only public copies from a shield of 0.9.0, and all copies from a later one', async t => {
+  const { url: origin } = await startOrigin(t, (_, to) => to.end('own page'))
+  const { url } = await startOrigin(t, (from, to) => {
+    const control = from.url === '/public' ? 'public, max-age=60' : 'max-age=60'
+    const how = from.url === '/miss' ? 'inxt; fwd=uri-miss; fwd-status=200; stored' : 'inxt; hit; ttl=50'
+    to.writeHead(200, { 'x-inxt-shield': 'root', 'cache-status': how, 'cache-control': control }).end('copy')
+  })
+  const way = createOrigin({ url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000 })
+  t.after(() => way.close())
+  const { send } = await startEdge(t, {
+    origin,
+    settings: { shield: true },
+    otherEdges: { shieldOf: async () => way },
+  })
+  const texts = []
+  for (const path of ['/account', '/public', '/miss']) texts.push((await send(path)).text)
+  assert.deepEqual(texts, ['own page', 'copy', 'copy'])
+
+  const later = await shielded(t, (_, to) => to.writeHead(200, { 'cache-control': 'max-age=60' }).end('page'))
+  await later.shield.send('/page')
+  const { text, headers } = await later.send('/page')
+  assert.deepEqual([text, headers['x-inxt-credentials'], later.seen.length], ['page', undefined, 1])
 })
 
 test('an edge does not take a slice without a lifetime with which a shield of 0.7.0 hides an outage', async t => {

@@ -6,6 +6,7 @@
 // this edge does so only with a repeatable request. A request that the origin has failed to answer is not sent again.
 
 import { isFault } from '../../base/fault.ts'
+import { isPublic } from '../cache/credentials.ts'
 import { freshnessOf, noHeuristic } from '../cache/response-age.ts'
 import { isOffered } from '../cache/storable.ts'
 import { failed, originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
@@ -46,6 +47,8 @@ interface ShieldOptions {
 
 /** Follows the version in a relayed request. Release 0.8.0 takes it for another version, and declines. */
 const relayMark = '; relay'
+/** A shield sends this field if its cache keeps the pages of users with cookies and API keys to themselves. */
+const carefulField: Field = ['x-inxt-credentials', 'private']
 /** The interim status with which the shield accepts a relayed body. */
 export const processing = 102
 export const relayedMethods = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/
@@ -65,7 +68,8 @@ export function throughShield({ find, name, now }: ShieldOptions): IngressStep {
       sent,
       use === 'relay' ? root + relayMark : root,
       answer =>
-        fieldValue(answer.fields, shieldField) === root && (use === 'relay' || !isGuessed(answer, request)),
+        fieldValue(answer.fields, shieldField) === root &&
+        (use === 'relay' || !mayBePersonal(answer, request)),
     )
     if ('unsent' in outcome)
       return next({ ...context, request: withChanges(request, { body: outcome.unsent ?? noBody }) })
@@ -128,18 +132,17 @@ function finalFailure(outcome: OriginAnswer | OriginFailure, mayRepeat: boolean)
   return wasSent(mark) ? { failure: mark, what: 'it did not answer the shield' } : undefined
 }
 
-/** Whether the shield took the response from its cache without a stated lifetime, as release 0.7.0 does. */
-function isGuessed(
+/** Whether the shield took a response from its cache that has no stated lifetime, or may be another user's. */
+function mayBePersonal(
   { status, fields }: Pick<IngressResponse, 'status' | 'fields'>,
   request: IngressRequest,
 ): boolean {
   const how = fieldValue(fields, 'cache-status')?.split(',').at(-1) ?? ''
-  if (status >= 500 || !/; (hit|collapsed|fwd-status=(304|5\d\d); stored)/.test(how)) return false
+  if (!/; (hit|collapsed|fwd-status=(304|5\d\d); stored)/.test(how)) return false
   const times = { requestedAt: request.receivedAt, receivedAt: request.receivedAt }
-  return !isOffered(
-    { status, fields, freshness: freshnessOf({ status, fields }, times, noHeuristic) },
-    request,
-  )
+  const freshness = freshnessOf({ status, fields }, times, noHeuristic)
+  if (status < 500 && !isOffered({ status, fields, freshness }, request)) return true
+  return !hasField(fields, carefulField[0]) && !isPublic(request, fields, freshness)
 }
 
 export const isForRelay = ({ fields }: Pick<IngressRequest, 'fields'>): boolean =>
@@ -160,8 +163,10 @@ export async function answerAsShield(context: RequestContext, pull: () => Answer
     const response = await pull()
     // The edge's own error pages get no version, because the other edge may well reach the origin.
     if (response.status >= 500 && response.source === undefined) return { ...response, isRelayed: true }
-    const fields = response.fields.filter(([name]) => !isNamed(name, shieldField))
-    return { ...response, fields: [...fields, mark], isRelayed: true }
+    const fields = response.fields.filter(
+      ([name]) => !isNamed(name, shieldField) && !isNamed(name, carefulField[0]),
+    )
+    return { ...response, fields: [...fields, mark, carefulField], isRelayed: true }
   } catch (error) {
     if (!isFault(error) && !request.signal.aborted) throw error
     return { ...failed(request, { failure: 'broken', what: 'the request was interrupted' }), isRelayed: true }

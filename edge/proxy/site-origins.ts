@@ -8,7 +8,6 @@
 import { LRUCache } from 'lru-cache'
 import type { Notes } from '../../base/io/threads/notes.ts'
 import { joinSteps } from '../../base/pipeline.ts'
-import { noteConnection } from '../cache/stale-fallback.ts'
 import { type ForwardOptions, forwardToOrigin } from '../pipeline/forward-to-origin.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -100,16 +99,14 @@ export class SiteOrigins {
       concurrency: settings?.concurrency,
       waiting: this.#waiting,
       onFull: () => this.#options.onFull(this.#label),
-      onConnected: connectMs => noteConnection(shared.hints, connectMs),
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
     const waitMs = 1000 * (settings?.restartWait ?? 0)
     const patient = withRestartWait(limited, { waitMs, waiting: this.#waiting, now, after })
-    // A server with HTTP/2 has no worker for each request, and may expect streams in both directions.
-    const isBuffered = settings?.buffer ?? !settings?.http2
-    const origin = isBuffered
-      ? withBuffering(patient, this.#tenure, { ...this.#options, ...shared })
-      : patient
+    const origin =
+      settings?.buffer !== false
+        ? withBuffering(patient, this.#tenure, { ...this.#options, ...shared })
+        : patient
     // Applications and tunnels have no host names of their own.
     const passesHost = settings
       ? settings.host === 'visitor'

@@ -111,8 +111,6 @@ export interface Proxied {
   /** Tells apart the paths of the site that lead to the same one at the origin. */
   readonly alias: string
   readonly bypassesCache?: boolean
-  /** Whether a body without a length is sent on as it arrives. */
-  readonly streamsUpload?: boolean
   /** Overrides the origin's cache lifetime. */
   readonly lifetimeS?: number | undefined
   readonly staleOnErrorMs?: number | undefined

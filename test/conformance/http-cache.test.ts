@@ -66,6 +66,9 @@ const notPassed = new Set([
   ...[200, 203, 204, 404, 405, 410, 414, 501, 599].map(status => `heuristic-${status}-cached`),
   'cc-resp-no-cache-revalidate',
   'cc-resp-no-cache-revalidate-fresh',
+  // These are optional. A request with credentials shares only a response with `public` or `s-maxage`.
+  'other-cookie',
+  'other-authorization-must-revalidate',
   // RFC 9111 §4.3.2: without Last-Modified the Date of the response counts, and it is later.
   'conditional-lm-fresh-no-lm',
   // RFC 9110 §9.3.3 allows a cache to reuse the response to a POST for later GETs. Hardly any origin expects it.

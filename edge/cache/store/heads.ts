@@ -15,7 +15,6 @@ import {
 import { controlOf } from '../cdn-cache-control.ts'
 import { type PurgeNames, purgeNamesOf } from '../purge.ts'
 import type { Freshness } from '../response-age.ts'
-import { hasStatedLifetime } from '../storable.ts'
 import type { Head, Stored } from '../stored-response.ts'
 import type { Entries } from './entries.ts'
 import { entry } from './layout.ts'
@@ -43,9 +42,9 @@ function prepare(all: readonly Field[]): PreparedFields | undefined {
 }
 
 export function encodeHead(site: string, key: string, head: Head): Uint8Array {
-  const { status, fields, freshness, names, variant, publicTarget } = head
+  const { status, fields, freshness, names, variant, publicTarget, isPublic } = head
   const lines = fields.map(([name, value]) => `${name}:${value}`)
-  const all = [key, status, lines, { ...freshness, directives: null }, names, variant, publicTarget]
+  const all = [key, status, lines, { ...freshness, directives: null }, names, variant, publicTarget, isPublic]
   return Buffer.from(`${JSON.stringify({ site, ...purgeNamesOf(head) })}\n${JSON.stringify(all)}`)
 }
 
@@ -59,12 +58,10 @@ export function withReceivedAt(head: Buffer, receivedAt: (times: Times) => numbe
   return Buffer.concat([head.subarray(0, start), Buffer.from(JSON.stringify(all))])
 }
 
-/** Whether release 0.7.0 stored the response without a stated lifetime. Only its heads have `allowsHeuristic`. */
-export function wasStoredUnasked(head: Buffer): boolean {
-  const [, , lines, freshness] = JSON.parse(head.toString('utf8', head.indexOf(lineFeed) + 1))
-  return (
-    'allowsHeuristic' in freshness && !hasStatedLifetime({ ...freshness, ...controlOf(lines.map(fieldOf)) })
-  )
+/** Whether a head lacks `isPublic`. The release that saved it also stored the pages of users with cookies. */
+export function mayBePersonal(head: Buffer): boolean {
+  const [, , , , , , , isPublic] = JSON.parse(head.toString('utf8', head.indexOf(lineFeed) + 1))
+  return isPublic === undefined
 }
 
 /** Every method needs a transaction. */
@@ -103,7 +100,7 @@ export class Heads {
     const { table } = this.#entries
     const bytes = this.bytesAt(row)
     const text = bytes.toString('utf8', bytes.indexOf(lineFeed) + 1)
-    const [key, status, lines, freshness, names, variant, publicTarget] = JSON.parse(text)
+    const [key, status, lines, freshness, names, variant, publicTarget, isPublic] = JSON.parse(text)
     const fields = (lines as string[]).map(fieldOf)
     freshness.directives = controlOf(fields).directives
     const body = new StoredBody(this.#entries, row)
@@ -115,6 +112,7 @@ export class Heads {
       freshness,
       names,
       variant,
+      isPublic,
       publicTarget: publicTarget ?? undefined,
       body,
       sizeBytes: body.sizeBytes,

@@ -147,13 +147,12 @@ test('bodies of each size, variants and slices are served right after a restart,
   }
 })
 
-test('of the records of release 0.7.0, only those with a stated lifetime are loaded', async t => {
+test('a record of release 0.9.0 may hold the page of a user, and is not loaded', async t => {
   const data = dataFolder(t)
   const { records } = await fill(data, '/a', '/b')
   for (const file of records()) {
     const record = decodeRecord(basename(file), fs.readFileSync(file))!
-    const explicit = record.head.includes(' /a"')
-    const head = `${record.head}`.replace('"explicit":true', `"explicit":${explicit},"allowsHeuristic":true`)
+    const head = `${record.head}`.replace(/,(true|false)]$/, record.head.includes(' /a"') ? '$&' : ']')
     fs.writeFileSync(file, encodeRecord(basename(file), { ...record, head: Buffer.from(head) }))
   }
   await using edge = await start(data, deadOrigin)
