@@ -14,6 +14,7 @@ import { parseCid } from '../content/dag/cid.ts'
 import { versionLabel } from '../edge/sites/version-hosts.ts'
 import { callRoute } from '../edge/testing-routes.ts'
 import type { Records } from '../overlay/records/records.ts'
+import { Roster } from '../registry-contract/names/roster.ts'
 import { pinSource } from '../registry-contract/signed/pinning-key.ts'
 import { discoveryApi } from '../services/discovery/api.ts'
 import { openDiscovery } from '../services/discovery/discovery.ts'
@@ -51,17 +52,12 @@ for (const file of ['statements/versions.json', 'kept-versions.json'])
     const { host, repair } = await startDamaged(t, file)
     const rules = { nameOf: () => ({ owner: '', root: undefined }), now: () => 0 } as unknown as NoteRules
     const notes = await host.statements.open(noteKind(rules, () => {}))
-    const kept = new KeptVersions({
-      ...rules,
-      notes,
-      wasLive: async () => true,
-      bytesMax: 0,
-      sizeOf: () => 0,
-    })
+    const kept = new KeptVersions({ ...rules, notes, wasLive: async () => true })
     const network = { named: { has: () => false }, name: () => undefined } as never
     const subdomains = createCidSubdomains(network, undefined, kept, settingsFrom([]))!
     const sources: Partial<VersionSources> = { sites: () => [], zones: () => [] }
     const privacy = new TeamPrivacy({
+      roster: () => new Roster([]),
       versions: new VersionVisibility(sources as VersionSources),
       requireVersionList: () => kept.requireIntact(),
     } as TeamPrivacyOptions)

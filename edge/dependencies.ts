@@ -36,7 +36,7 @@ export interface Sites {
   findVersion?(hostLabel: string): Site | undefined | Promise<Site | undefined>
   /** The versions before `root` whose hashed files stay available, the newest first. */
   earlierRoots?(label: string, root: string): readonly string[]
-  /** Whether one of `earlierRoots` may answer, with the secrets of the site. Without this function, all may. */
+  /** Whether one of `earlierRoots` may use the secrets of the site. Without this function, all may. */
   mayRun?(label: string, root: string): Promise<boolean>
   /** Whether one that may not run still answers with its plain files, because its publisher has left a team. */
   keepsFiles?(label: string, root: string): boolean | Promise<boolean>
@@ -46,11 +46,11 @@ export interface Sites {
   labelOfDomain?(host: string): string | undefined
 }
 
-/** What a private network keeps from unauthenticated clients once it is a team. */
+/** What a network keeps from unauthenticated clients: earlier versions, and in a team also previews. */
 export interface Privacy {
   isTeam(): boolean
   /**
-   * Says who may open `<hostLabel>.ipfs.<suffix>`. A preview is 'linked' if one of the tokens is valid, and 'inside'
+   * Says who may open `<hostLabel>.ipfs.<suffix>`. A version is 'linked' if one of the tokens is valid, and 'inside'
    * for a request that needs none. Faults: net/limited, chain/unreachable.
    */
   accessTo(

@@ -158,9 +158,9 @@ function addVersions(program: Command): void {
     .action(async (name, version, options) => (await versions()).promote(name, version, options))
 
   example(spending(program.command('preview-link')), 'inxt preview-link mysite')
-    .description('print links to the previews of a site in a private network, or revoke them')
+    .description('print links to the previews of a site in a private network, or revoke all its links')
     .argument(...siteArg)
-    .option('--revoke', 'revoke all existing links of the site', false)
+    .option('--revoke', 'revoke all existing links to previews and earlier versions', false)
     .action(async (name, options) =>
       (await import('../commands/publish/preview-link.ts')).previewLink(name, options),
     )

@@ -1,18 +1,24 @@
-// Makes and revokes the links with which people outside a team see its previews.
+// Makes and revokes the links with which people see the previews of a team, and earlier versions.
 
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { linkParameter } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { encodeLinkToken, linkGenerationKey, linkText } from '../../registry-contract/signed/preview-link.ts'
+import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import {
+  earlierLabel,
+  encodeLinkToken,
+  linkGenerationKey,
+  linkText,
+} from '../../registry-contract/signed/preview-link.ts'
 import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
 import type { Signer } from '../access/signed-grant.ts'
 import { nextGeneration, readGeneration } from '../keys/key-generation.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
-import { describeVersions, type SitePreview } from './version-history.ts'
+import { type DescribedVersion, describeVersions, type SitePreview } from './version-history.ts'
 
 type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
 
@@ -35,19 +41,21 @@ function seesPreviews(rights: SiteRights, account: string): boolean {
   )
 }
 
-/** Adds a token to URLs of the previews of a site. Faults of the chain and of the wallet. */
+/** Adds a token to URLs of the previews of a site, or of its earlier versions. Faults of the chain and of the wallet. */
 export async function withLinkTokens(
   chain: Chain,
   wallet: Signer,
   name: string,
   urls: readonly string[],
+  { isEarlier = false } = {},
 ): Promise<string[]> {
   const generation = await readGeneration(chain, name, linkGenerationKey)
   const network = networkIdOf(chain.addresses)
   const tokens = new Map<string, string>()
   const links: string[] = []
   for (const url of urls) {
-    const hostLabel = new URL(url).hostname.split('.')[0]!
+    const label = new URL(url).hostname.split('.')[0]!
+    const hostLabel = isEarlier ? earlierLabel(label) : label
     if (!tokens.has(hostLabel))
       tokens.set(
         hostLabel,
@@ -56,6 +64,30 @@ export async function withLinkTokens(
     links.push(`${url}?${linkParameter}=${tokens.get(hostLabel)}`)
   }
   return links
+}
+
+/**
+ * Turns the addresses of earlier versions into links, if the wallet may see them and signs without asking. The live
+ * version comes first. Faults: chain/*.
+ */
+export async function linkEarlierVersions(
+  chain: OpenChain,
+  name: string,
+  versions: readonly DescribedVersion[],
+  { usesWalletFile = false } = {},
+): Promise<readonly DescribedVersion[]> {
+  const earlier = versions.filter(({ cid, url }) => url !== null && cid !== versions[0]!.cid)
+  if (earlier.length === 0) return versions
+  const rights = await readRights(chain, name)
+  const mayLink = (account: string): boolean => rights.refusal(account, 'previews') === undefined
+  // The history of somebody else's site must not ask for a passphrase.
+  const account = usesWalletFile ? await readWalletAddress(chain.walletFile).catch(withoutFault) : undefined
+  if (account !== undefined && !mayLink(account)) return versions
+  const wallet = await chain.usedWallet().catch(withoutFault)
+  if (!wallet?.signsUnasked || !mayLink(wallet.address)) return versions
+  const urls = earlier.map(({ url }) => url!)
+  const links = await withLinkTokens(chain, wallet, name, urls, { isEarlier: true })
+  return versions.map(version => ({ ...version, url: links[earlier.indexOf(version)] ?? version.url }))
 }
 
 /** Returns the previews of a site with links, the newest first. Faults: input/invalid, access/denied, chain/*. */
@@ -81,9 +113,8 @@ export async function linkPreviews(
   })
 }
 
-/** Returns the transaction that revokes all links to a site's previews. Faults as `linkPreviews`. */
+/** Returns the transaction that revokes all links of a site. Faults: access/denied, chain/*. */
 export async function revokeLinksCall(chain: OpenChain, account: string, name: string) {
-  await requireLinks(chain)
   await requireRight(chain, account, 'manage', name)
   return nextGeneration(chain, name, linkGenerationKey)
 }

@@ -1,7 +1,6 @@
 // Publishes a folder under addresses of its own. The site of the name stays as it is.
 
 import { Fault } from '../../base/fault.ts'
-import { readName } from '../../registry-contract/io/read-name.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
@@ -52,7 +51,9 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   const needsSite = imported.hasFunctions || imported.hasOrigins || cid.length > 63
   const { chain, wallet } = session.account
   // The own host of such a version uses the live data and secrets, and that of a branch never does.
-  const usesLiveData = needsSite && (await isKept(session, name, cid))
+  const isLive = cidOf(owned.contenthash) === cid
+  const isEarlier = !isLive && (await isKept(session, name, cid))
+  const usesLiveData = isEarlier || (needsSite && isLive)
   const branchName = request.source?.branch ?? (usesLiveData ? defaultBranch : undefined)
   const branch = branchHost(branchName, name, suffix)
   const isPrivate = await keepsPrivate(chain)
@@ -61,7 +62,8 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   const ownHost = usesLiveData || needsBranch ? branch : versionHost(cid, name, suffix)
   // A team serves no version with access rules under its CID.
   const isByHash = !needsSite && !needsBranch && !(isPrivate && ownHost !== undefined)
-  const linksTo = async (urls: string[]) => (isPrivate ? withLinkTokens(chain, wallet, name, urls) : urls)
+  const linksTo = async (urls: string[]) =>
+    isPrivate || isEarlier ? withLinkTokens(chain, wallet, name, urls, { isEarlier: !isPrivate }) : urls
   if (needsSite && ownHost === undefined)
     throw new Fault(
       'name/invalid',
@@ -100,16 +102,12 @@ async function startPageNames(imported: Imported, host: string): Promise<boolean
   return labels.includes(host.split('.')[0]!)
 }
 
-/** Whether the version is live, or one of the earlier ones that the site keeps. */
+/** Whether the version is one of those that the site keeps. */
 async function isKept(
   { account: { chain }, monitor }: Session,
   name: string,
   root: string,
 ): Promise<boolean> {
-  const [{ contenthash }, notes] = await Promise.all([
-    readName(chain.reader, chain.addresses, name),
-    readNotes(chain, monitor.live(), name),
-  ])
-  const kept = notes.flatMap(({ isPreview, versions }) => (isPreview ? [] : versions))
-  return cidOf(contenthash) === root || kept.some(version => version.root === root)
+  const notes = await readNotes(chain, monitor.live(), name)
+  return notes.some(({ isPreview, versions }) => !isPreview && versions.some(one => one.root === root))
 }

@@ -47,7 +47,7 @@ export interface SwitchRequest
 export interface SwitchedVersion extends TestedVersion, StoredSite, Replacement {
   readonly name: string
   readonly root: string
-  /** URLs that still serve the version which a rollback has replaced. `dropEarlier` disables them. */
+  /** Addresses of the version that a rollback has replaced. `listVersions` has the link that opens it. */
   readonly replacedUrls?: readonly string[]
 }
 

@@ -34,7 +34,7 @@ export function localUrls(urls: readonly string[], { suffix, localhostPort }: Ne
   const local = urls.map(text => {
     const url = new URL(text)
     const site = url.hostname.slice(0, -suffix.length)
-    return `http://${site}localhost:${localhostPort}${url.pathname}${url.hash}`
+    return `http://${site}localhost:${localhostPort}${url.pathname}${url.search}${url.hash}`
   })
   return [...new Set(local)]
 }

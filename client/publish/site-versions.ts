@@ -12,7 +12,7 @@ import type { SignedRequest } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
 import { requireVersion, versionAt } from './find-version.ts'
-import { keepsPrivate, seesVersions } from './preview-links.ts'
+import { keepsPrivate, linkEarlierVersions, seesVersions } from './preview-links.ts'
 import { type SwitchedVersion, type SwitchRequest, switchVersion } from './promote-or-rollback.ts'
 import { openChainOf } from './publication-session.ts'
 import {
@@ -32,7 +32,7 @@ import { withSizes } from './version-sizes.ts'
 type Sized<Version> = Version & { readonly bytes: number | null }
 
 export interface SiteHistory {
-  /** Live version first. */
+  /** Live version first. The address of an earlier one is a link, if the wallet may make one. */
   readonly versions: readonly Sized<DescribedVersion>[]
   readonly previews: readonly Sized<SitePreview>[]
   /** Whether previews open only with a link. */
@@ -50,8 +50,10 @@ export async function listVersions(request: SiteRequest & { readonly limit?: num
   const name = await siteOf(request)
   await using chain = await openChainOf(request, edges)
   const described = await describeVersions(chain, edges, name, limit)
+  const usesWalletFile = request.openWallet === undefined
+  const linked = await linkEarlierVersions(chain, name, described.versions, { usesWalletFile })
   const [versions, previews] = await Promise.all([
-    withSizes(edges, described.versions, chain),
+    withSizes(edges, linked, chain),
     withSizes(edges, described.previews, chain),
   ])
   if (!(await seesVersions(chain, name)))

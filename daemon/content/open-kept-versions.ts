@@ -12,7 +12,6 @@ import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { agreedSenders } from '../../services/access/agreed-calls.ts'
 import type { Caller } from '../../services/access/key-check.ts'
@@ -69,8 +68,6 @@ interface Parts {
   readonly access: Pick<SiteAccess, 'caughtUp' | 'confirmRights'>
 }
 
-/** In an open network, a name may pin this many sites of the largest size, beside its live version. */
-const sitesMax = 3
 const askedAgainMs = 10_000
 /** Visitors choose the names, so only this many are asked for in `askedAgainMs`. */
 const askedMax = 100
@@ -163,15 +160,7 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     }),
   )
   context.stack.defer(() => cancelChange?.())
-  const kept = new KeptVersions({
-    ...rules,
-    notes,
-    wasLive: (label, root) => history.wasLive(label, root),
-    bytesMax: isPrivateNetwork(parts.chain.addresses)
-      ? Number.POSITIVE_INFINITY
-      : sitesMax * context.settings['content.siteBytesMax'],
-    sizeOf: root => pinnedSites.bytesOf(root),
-  })
+  const kept = new KeptVersions({ ...rules, notes, wasLive: (label, root) => history.wasLive(label, root) })
   const makeDue = readAhead(context, network, kept, history)
   network.addReferences(() => kept.roots())
   // A reference would put an offline version online under its CID.

@@ -3,6 +3,8 @@
 import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import { resolvePath } from '../../content/dag/resolve-path.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import { KeyCheck } from '../../services/access/key-check.ts'
 import type { SiteAccess } from '../../services/access/site-access.ts'
@@ -73,12 +75,16 @@ export function openPrivacy({
       for (const name of registry.names()) yield [name.label, network.rootOf(name)]
     },
     notesOf: label => otherVersions.kept.signedNotesOf(label).map(({ note, by }) => ({ ...note, by })),
-    wasLive: (label, root) => otherVersions.kept.mayRun(label, root),
     zones: () => zones.roots(),
     isRestricted,
     requiresKeys: () => keys.isOn(),
     convertedAt: () => convertedAt(roster()),
     files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
+    async hasFile(text, path, signal) {
+      const root = parseCid(text)
+      const found = await resolvePath(cid => content.blocks.get(cid, { root, signal }), root, path)
+      return found.kind === 'file'
+    },
   })
   network.onChange(() => versions.changed())
   otherVersions.onNote(() => versions.changed())

@@ -13,7 +13,12 @@ import { liveEdges } from '../../client/edges/status.ts'
 import { type OwnSite, ownSites } from '../../client/names/own-sites.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
-import { keepsPrivate, linkPreviews, seesVersions } from '../../client/publish/preview-links.ts'
+import {
+  keepsPrivate,
+  linkEarlierVersions,
+  linkPreviews,
+  seesVersions,
+} from '../../client/publish/preview-links.ts'
 import { browserUrl, siteUrls } from '../../client/publish/site-urls.ts'
 import { describeVersions } from '../../client/publish/version-history.ts'
 import { withSizes } from '../../client/publish/version-sizes.ts'
@@ -76,7 +81,8 @@ export class NetworkAnswers {
     const edges = await liveEdges(network)
     const described = await describeVersions(chain, edges, name, versionsMax)
     const open = (url: string | null): string | null => (url && browserUrl([url], network)) ?? null
-    const versions = described.versions.map(version => ({ ...version, url: open(version.url) }))
+    const withLinks = await linkEarlierVersions(chain, name, described.versions)
+    const versions = withLinks.map(version => ({ ...version, url: open(version.url) }))
     const isTeam = await keepsPrivate(chain)
     const hasLinks = isTeam && described.previews.length > 0 && (await seesVersions(chain, name))
     const linked = hasLinks ? await linkPreviews(chain, await chain.usedWallet(), edges, name) : []

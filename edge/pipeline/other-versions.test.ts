@@ -11,11 +11,15 @@ const hashed = 'assets/app.3f9a1c7e5b.js'
 interface Circumstances {
   readonly isOfTeam?: boolean
   readonly table?: FunctionTable
+  /** Whether the publisher of the earlier version may still publish. */
+  readonly mayRun?: boolean
+  readonly path?: string
 }
 
-/** Requests a file that only the earlier version has, whose publisher has lost the right to publish. */
-async function statusOf(others: Record<string, string>, { isOfTeam = true, table }: Circumstances = {}) {
-  const files: Record<string, string> = { [hashed]: 'file', ...others }
+/** Requests a file that only the earlier version has. */
+async function statusOf(others: Record<string, string>, circumstances: Circumstances = {}) {
+  const { isOfTeam = true, table, mayRun = false, path: requested = hashed } = circumstances
+  const files: Record<string, string> = { [requested]: 'file', ...others }
   const ingress = createIngress({
     suffixes: ['inxt'],
     ownHosts: [],
@@ -42,13 +46,13 @@ async function statusOf(others: Record<string, string>, { isOfTeam = true, table
     sites: {
       find: () => ({ root: 'live', sequence: 2 }),
       earlierRoots: () => ['earlier'],
-      mayRun: async () => false,
+      mayRun: async () => mayRun,
       keepsFiles: () => isOfTeam,
     },
   })
   const { status } = await ingress({
     method: 'GET',
-    target: `/${hashed}`,
+    target: `/${requested}`,
     version: '1.1',
     secure: false,
     client: '192.0.2.1',
@@ -78,4 +82,25 @@ test('no function, origin or password of that version gets the request', async (
   assert.equal(await statusOf({ '_proxy.json': '{' }), 404)
   const access = [{ path: '/assets/*', passwordSecret: 'USERS' }]
   assert.equal(await statusOf({ '_proxy.json': JSON.stringify({ access }) }), 404)
+})
+
+test('the functions and origins of a version whose publisher is still trusted get no request either', async () => {
+  const mayRun = true
+  assert.equal(await statusOf({}, { mayRun, isOfTeam: false, table: forTheRest }), 200)
+  assert.equal(
+    await statusOf({}, { mayRun, table: { answersRest: false, match: () => ({ route: '' }) } }),
+    404,
+  )
+  assert.equal(await statusOf({ _redirects: '/assets/* /absent 404!' }, { mayRun, table: forTheRest }), 404)
+  assert.equal(
+    await statusOf({ _redirects: '/assets/* https://origin.example/:splat 200!' }, { mayRun }),
+    404,
+  )
+})
+
+test('the files of bundlers outlive their version, and files that people have named do not', async () => {
+  const built = 'index-BxK3_a9Q.js chunk-abcdefgh.js logo-C2x_9QPa.png logo-3f9a1c7e.svg inter-DxvK2pq1.woff2'
+  for (const name of built.split(' ')) assert.equal(await statusOf({}, { path: `assets/${name}` }), 200, name)
+  const named = 'team-salaries.pdf team-Salaries.csv ada-portrait.jpg scan-20240101.png offer.3f9a1c7e5b.pdf'
+  for (const name of named.split(' ')) assert.equal(await statusOf({}, { path: `assets/${name}` }), 404, name)
 })

@@ -93,7 +93,7 @@ interface EarlierSources {
   readonly functions: Pick<SiteFunctions, 'find'> | undefined
 }
 
-/** The whole request goes to the earlier version, so that its rules and functions apply. */
+/** The request goes to the earlier version, so that its rules apply. It reaches neither its functions nor its origins. */
 export function earlierFiles(sources: EarlierSources): IngressStep {
   const { sites } = sources
   return (context, next) =>
@@ -105,10 +105,10 @@ export function earlierFiles(sources: EarlierSources): IngressStep {
       if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !mayBeHashed(segments)) return response
       const roots = sites.earlierRoots?.(site.label, site.root) ?? []
       if (roots.length === 0) return response
-      return findVersion(sources, roots, context).then(found => {
-        if (found === undefined || sites.refusesPath?.(site.label, found.root, segments)) return response
+      return findVersion(sources, roots, context).then(root => {
+        if (root === undefined || sites.refusesPath?.(site.label, root, segments)) return response
         discard(response.body)
-        const answer = next({ ...context, site: { ...site, root: found.root }, isInert: found.isInert })
+        const answer = next({ ...context, site: { ...site, root }, isInert: true })
         return andThen(answer, earlier => ({ ...earlier, representation: undefined }))
       })
     })
@@ -125,26 +125,27 @@ async function findVersion(
   sources: EarlierSources,
   roots: readonly string[],
   context: RequestContext,
-): Promise<{ readonly root: string; readonly isInert: boolean } | undefined> {
+): Promise<string | undefined> {
   const path = required(context, 'target').segments.join('/')
-  const { label } = required(context, 'site')
   for (const root of roots) {
     const found = await sources.content.resolve(root, path, context.request.signal).catch(() => undefined)
-    if (found?.kind !== 'file') continue
-    if ((await sources.sites.mayRun?.(label, root)) !== false) return { root, isInert: false }
-    if (await isPlainFile(sources, root, context).catch(withoutFault)) return { root, isInert: true }
+    if (found?.kind === 'file' && (await isPlainFile(sources, root, context).catch(withoutFault))) return root
   }
   return undefined
 }
 
-/** Whether a version that may not run can answer without a function, and without the secret of an access rule. */
+/** Whether a version can answer without a function. One that may not run also lacks the secrets of its access rules. */
 async function isPlainFile(sources: EarlierSources, root: string, context: RequestContext): Promise<boolean> {
   const { sites, ruleCache, functions } = sources
   const site = required(context, 'site')
-  if ((await sites.keepsFiles?.(site.label, root)) !== true) return false
-  const { proxy } = await ruleCache.load(root, context.request.signal)
-  if (proxy?.error !== undefined || proxy?.file.access.some(restricts)) return false
+  if ((await sites.mayRun?.(site.label, root)) === false) {
+    if ((await sites.keepsFiles?.(site.label, root)) !== true) return false
+    const { proxy } = await ruleCache.load(root, context.request.signal)
+    if (proxy?.error !== undefined || proxy?.file.access.some(restricts)) return false
+  }
   const table = await functions?.find({ ...site, root }, context.request)
   const { segments, directory } = required(context, 'target')
-  return table?.match(segments, directory) === undefined
+  const match = table?.match(segments, directory)
+  // A live function that asks for a file has admitted the visitor itself.
+  return match === undefined || (match !== 'source' && context.request.filesOf !== undefined)
 }

@@ -1,4 +1,4 @@
-// Shows the previews of a team only to visitors with a link.
+// Shows earlier versions, and the previews of a team, only to visitors with a link.
 //
 // The token comes in the query and is then kept as a cookie of that host. A browser is redirected to the URL without
 // it, so that neither scripts nor Referer have it. Other clients get the response at once. Functions and origins see
@@ -54,7 +54,8 @@ export function previewLinks(
   return (context, next) => {
     const { request } = context
     const label = privacy && labelIn(required(context, 'authority').host, suffixes)?.label
-    if (label === undefined || request.isForFiles || !privacy!.isTeam()) return next(context)
+    if (label === undefined || request.isForFiles) return next(context)
+    if (!privacy!.isTeam() && splitVersionLabel(label) === undefined) return next(context)
     const inQuery = new URLSearchParams(required(context, 'target').query).get(linkParameter)
     const inCookies = cookiesOf(request.fields).flatMap(one =>
       one.startsWith(tokenStart) ? one.slice(tokenStart.length) : [],
@@ -180,10 +181,10 @@ function asPrivate(
 function linkRequired(hasToken: boolean): IngressResponse {
   return errorPage({
     status: 403,
-    title: 'This preview needs a link',
-    what: hasToken ? 'The link was revoked, or is not for this preview.' : 'The request came without one.',
-    meaning: 'Only the team of the site and those who have a link can see its previews.',
-    hint: 'Ask the team for a link. Its members get one with: inxt preview-link NAME',
+    title: 'This version needs a link',
+    what: hasToken ? 'The link was revoked, or is not for this version.' : 'The request came without one.',
+    meaning: 'It is a preview or an earlier version. Only the live version of the site is public.',
+    hint: 'Ask the owner. `inxt preview-link` has the links to previews, and `inxt history` the others.',
   })
 }
 
@@ -191,7 +192,7 @@ function withheld(): IngressResponse {
   return errorPage({
     status: 404,
     title: 'This version is not served by its CID',
-    what: 'It has access rules or readable functions, or no site keeps it.',
+    what: 'It is not live, or has access rules or readable functions.',
     meaning: 'A private network serves such a version only under the name of its site.',
     hint: 'Open the site by its name. `inxt history` lists the addresses of its versions.',
   })

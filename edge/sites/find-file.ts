@@ -16,7 +16,7 @@ import {
   type RequestedAddress,
   type RuleStatus,
 } from './redirects.ts'
-import { ruleFiles, type SiteRules } from './rule-files.ts'
+import { type SiteRules, settingsFiles } from './rule-files.ts'
 import { cleanUrlOf, defaultUrlStyle, isPage } from './url-style.ts'
 
 export type Located =
@@ -195,5 +195,5 @@ function resolveFile({ resolve }: SiteVersion, segments: readonly string[]): Ent
 }
 
 function isRuleFile(segments: readonly string[]): boolean {
-  return segments.length === 1 && ruleFiles.some(name => name === segments[0])
+  return segments.length === 1 && settingsFiles.includes(segments[0]!)
 }

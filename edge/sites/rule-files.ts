@@ -33,9 +33,19 @@ export const noRules: SiteRules = { redirects: noRedirects, headers: noHeaders, 
 /** Page at the root of a site that is shown while its origin fails. A plain `502.html` may be a protected page. */
 export const failurePageName = '_502.html'
 
-/** Located in the root of a site, and never served. */
+/** Located in the root of a site. */
 export const ruleFiles = ['_redirects', '_headers', proxyFileName] as const
 export type RuleFile = (typeof ruleFiles)[number]
+
+/** Every file in the root of a site that configures edges. Such files name origins and may have keys, so none is served. */
+export const settingsFiles: readonly string[] = [
+  ...ruleFiles,
+  '_app.json',
+  '_edges',
+  '_functions.json',
+  '_routes.json',
+  '_smoke-test',
+]
 
 const bytesMax: Readonly<Record<RuleFile, number>> = {
   _redirects: redirectsBytesMax,

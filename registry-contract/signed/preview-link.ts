@@ -1,4 +1,4 @@
-// The token in a link to a preview of a team. It opens one host, and nothing else.
+// The token in a link to a preview of a team, or to an earlier version. It opens one host, and nothing else.
 //
 // It is a text that a member or a key has signed (EIP-191), so no edge stores a list of links. A text record of the
 // name counts how often the links were revoked (access-rules.ts).
@@ -14,6 +14,12 @@ export interface LinkTerms {
 }
 
 export const linkGenerationKey = 'inxt.preview-links'
+
+/**
+ * Returns the `hostLabel` that the link to an earlier version signs. A preview had the same host before it went live,
+ * and its guests must not run the replaced code with the live data.
+ */
+export const earlierLabel = (hostLabel: string): string => `earlier.${hostLabel}`
 
 export function linkText({ network, hostLabel, generation }: LinkTerms): string {
   return textToSign('INXT preview link', { network, preview: hostLabel, generation })

@@ -121,6 +121,7 @@ export async function openFunctions(
     channel: peers.channel,
     sites,
     serves: (label, peer) => servesSite(host, label, peer),
+    isPrivateNetwork: host.isPrivateNetwork,
     pipeline,
     onBug: err => log.error({ err }, 'a forwarded request failed because of a bug'),
   })

@@ -10,6 +10,7 @@ import {
   type IngressRequest,
   isNamed,
 } from '../../edge/semantics/message.ts'
+import { versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { Binding, BindingRequest, BindingResponse } from './binding-messages.ts'
 import { passedField, visitField } from './runtime-fields.ts'
 import { readVisit } from './visit-token.ts'
@@ -58,7 +59,7 @@ export function withOwnSite(
   internet: Binding,
   pipeline: Pipeline,
   ownHost: (hostname: string) => string | undefined,
-  isPreview = false,
+  { label, root, isPreview }: Omit<NonNullable<IngressRequest['filesOf']>, 'filesRoot'>,
 ): Binding {
   return request => {
     const { hostname, port, pathname, search, protocol } = new URL(request.url)
@@ -67,7 +68,8 @@ export function withOwnSite(
     const sent = { target: pathname + search, secure: protocol === 'https:', client: '127.0.0.1' }
     return sendToPipeline(pipeline, request, port === '' ? host : `${host}:${port}`, {
       ...sent,
-      isFromTeam: isPreview,
+      // An earlier version needs no link to itself.
+      isFromTeam: isPreview || host.startsWith(`${versionLabel(root, label)}.ipfs.`),
       isFromFunction: true,
     })
   }

@@ -2,6 +2,8 @@
 //
 // There is one rule for blocks: anybody gets those of public versions (version-visibility.ts). Edges and members get
 // more (content-rights.ts) over the encrypted channel, which proves an edge's key and binds a member's grant.
+//
+// An earlier version needs a link on every network, because it runs with the live data and secrets.
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
@@ -11,9 +13,10 @@ import { warmupCid } from '../../content/fetch/connection-warmup.ts'
 import type { Privacy, Route, RouteRequest, Routes, Site } from '../../edge/dependencies.ts'
 import { canonicalCid } from '../../edge/gateway/cid-host-names.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
-import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import { splitVersionLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import {
+  earlierLabel,
   type LinkToken,
   linkGenerationKey,
   readLinkToken,
@@ -56,7 +59,7 @@ export interface TeamPrivacyOptions {
   readonly now: () => number
 }
 
-type Preview = Pick<VersionUse, 'label' | 'by'>
+type LinkedVersion = Pick<VersionUse, 'label' | 'kind' | 'by'>
 
 const signaturesMax = 2000
 
@@ -65,7 +68,7 @@ const zoneRoutes = [domainApi.read, domainApi.excerpt, domainApi.proof, healthAp
 
 const onlyForTeam = (): Fault =>
   new Fault('access/denied', 'this private network gives that only to its team', {
-    hint: 'Open the site by its name. The commands of a member can read previews and protected versions.',
+    hint: 'Open the site by its name. The commands of a member can read its versions and rule files.',
   })
 
 export class TeamPrivacy implements Privacy {
@@ -177,34 +180,44 @@ export class TeamPrivacy implements Privacy {
     tokens: readonly string[],
     { client, isFromTeam }: Pick<IngressRequest, 'client' | 'isFromTeam'>,
   ): ReturnType<Privacy['accessTo']> {
-    const previews = await this.#previewsAt(hostLabel)
-    if (typeof previews === 'string') return previews
+    const linked = await this.#linkedAt(hostLabel)
+    if (typeof linked === 'string') return linked
     if (isFromTeam) return 'inside'
-    for (const token of tokens) {
-      const link = this.#linkOf(token, hostLabel, client)
-      for (const preview of previews) if (link && (await this.#isValid(link, preview))) return 'linked'
-    }
+    for (const token of tokens)
+      for (const version of linked) {
+        const link = this.#linkOf(
+          token,
+          version.kind === 'kept' ? earlierLabel(hostLabel) : hostLabel,
+          client,
+        )
+        if (link && (await this.#isValid(link, version))) return 'linked'
+      }
     return 'needs link'
   }
 
-  /** Returns the previews that a host shows, if it needs a link. */
-  async #previewsAt(hostLabel: string): Promise<readonly Preview[] | 'open' | 'withheld' | 'unknown'> {
+  /** Returns the previews or the earlier version that a host shows, if it needs a link. */
+  async #linkedAt(hostLabel: string): Promise<readonly LinkedVersion[] | 'open' | 'withheld' | 'unknown'> {
     const { versions, findVersion } = this.#options
     if (splitVersionLabel(hostLabel) !== undefined) {
       const site = await findVersion(hostLabel)
       if (site === undefined) return 'unknown'
       const uses = versions.usesOf(site.root).filter(({ label }) => label === site.label)
-      if (!site.isPreview || uses.some(({ kind }) => kind === 'open preview')) return 'open'
-      return uses.filter(({ kind }) => kind === 'preview')
+      if (site.isPreview && this.isTeam() && !uses.some(({ kind }) => kind === 'open preview'))
+        return uses.filter(({ kind }) => kind === 'preview')
+      if (uses.some(({ kind }) => kind === 'live')) return 'open'
+      // The public preview of a branch may have been promoted and then replaced.
+      const own = site.isPreview ? await findVersion(versionLabel(site.root, site.label) ?? '') : site
+      return own?.isPreview ? 'open' : [{ label: site.label, kind: 'kept' }]
     }
     const root = canonicalCid(hostLabel)
-    if (root === undefined || (await versions.isPublic(root))) return 'open'
+    if (root === undefined || !this.isTeam() || (await versions.hasPublicPages(root))) return 'open'
     const previews = versions.usesOf(root).filter(({ kind }) => kind.endsWith('preview'))
     if (versions.usesOf(root).length === 0) this.#options.requireVersionList()
     // No function runs under a CID, so its code would be served as files.
     if (previews.length === 0 || versions.isRestricted(root) || (await versions.needsProtection(root)))
       return 'withheld'
-    return previews.some(({ kind }) => kind === 'open preview') ? 'open' : previews
+    const isKept = versions.usesOf(root).some(({ kind }) => kind === 'kept')
+    return !isKept && previews.some(({ kind }) => kind === 'open preview') ? 'open' : previews
   }
 
   #linkOf(token: string, hostLabel: string, client: string): LinkToken | false {
@@ -217,7 +230,7 @@ export class TeamPrivacy implements Privacy {
   }
 
   /** A link of a later generation would survive the next revocation, so only the present one counts. */
-  async #isValid({ signer, generation }: LinkToken, { label, by }: Preview): Promise<boolean> {
+  async #isValid({ signer, generation }: LinkToken, { label, by }: LinkedVersion): Promise<boolean> {
     await this.#options.access.caughtUp()
     if (!this.#options.may(signer, signer === by ? 'publish-previews' : 'previews', label)) return false
     const holds = async (one: number): Promise<boolean> => {

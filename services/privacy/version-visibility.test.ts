@@ -12,6 +12,7 @@ const contents: Record<string, Record<string, string>> = {
   password: rules({ passwordSecret: 'USERS' }),
   addresses: rules({ allow: '192.0.2.0/24' }),
   rate: rules({ rate: '10/min' }),
+  application: { '_app.json': '{}' },
   brokenRules: { '_proxy.json': '{' },
   readableCode: { '_functions.json': '{}' },
   brokenOptions: { '_functions.json': '{' },
@@ -31,51 +32,58 @@ function visibilityOf(
     ],
     isRestricted: label => label === 'staff',
     notesOf: label => (label === 'site' ? (notes as VersionNote[]) : []),
-    wasLive: async (_, root) => root !== 'neverLive',
     requiresKeys: () => requiresKeys,
     zones: () => ['zone'],
     convertedAt: () => foundedAt,
+    hasFile: async (root, path) => root === path || contents[root]?.[path] !== undefined,
     files: {
       async read(root, path) {
         if (absent.has(root)) throw new Fault('content/missing', 'no edge has it')
-        const text = root === 'application' && path === '_app.json' ? '{}' : contents[root]?.[path]
+        const text = contents[root]?.[path]
         return new Map(text === undefined ? [] : [[path, utf8(text)]])
       },
     },
   })
 }
 
-test('zones and applications need a key once the network requires keys', async () => {
+test('applications always need a key, and zones once the network requires keys', async () => {
   const audiences = (requiresKeys: boolean) =>
     Promise.all(
       ['files', 'zone', 'application', 'password'].map(root =>
         visibilityOf(root, [], new Set(), requiresKeys).audienceOf(root),
       ),
     )
-  assert.deepEqual(await audiences(false), ['anybody', 'anybody', 'anybody', 'site'])
+  assert.deepEqual(await audiences(false), ['anybody', 'anybody', 'keys', 'site'])
   assert.deepEqual(await audiences(true), ['anybody', 'keys', 'keys', 'site'])
 })
 
-test('a live version is public unless it keeps visitors out or has readable code', async () => {
+test('the pages of a live version are public unless it keeps visitors out or has readable code', async () => {
   const found = []
   for (const root of ['files', ...Object.keys(contents)])
-    if (await visibilityOf(root).isPublic(root)) found.push(root)
+    if (await visibilityOf(root).hasPublicPages(root)) found.push(root)
   assert.deepEqual(found, ['files', 'rate', 'encryptedCode'])
 })
 
-test('earlier versions and previews from before the team are public only while the live version is', async () => {
+test('the blocks of a version with any rule file need a key, also if the network requires none', async () => {
+  const files = '_redirects _headers _proxy.json _functions.json _routes.json _app.json _edges _smoke-test'
+  for (const root of files.split(' ')) assert.equal(await visibilityOf(root).audienceOf(root), 'keys', root)
+  assert.equal(await visibilityOf('_502.html').audienceOf('_502.html'), 'anybody')
+})
+
+test('no earlier version is public, and a preview from before the team only while the live version is', async () => {
   const notes = [
     { at: foundedAt + 1, isPreview: false, versions: [{ root: 'earlier' }, { root: 'neverLive' }] },
     { at: foundedAt - 1, isPreview: true, versions: [{ root: 'oldPreview' }] },
+    { at: foundedAt - 1, isPreview: true, versions: [{ root: 'earlier' }] },
     { at: foundedAt + 1, isPreview: true, versions: [{ root: 'newPreview' }] },
   ]
   for (const [live, expected] of [
-    ['files', ['earlier', 'oldPreview', 'zone']],
+    ['files', ['oldPreview', 'zone']],
     ['password', ['zone']],
   ] as const) {
     const found = []
     for (const root of ['earlier', 'neverLive', 'oldPreview', 'newPreview', 'upload', 'zone'])
-      if (await visibilityOf(live, notes).isPublic(root)) found.push(root)
+      if (await visibilityOf(live, notes).hasPublicPages(root)) found.push(root)
     assert.deepEqual(found, expected)
   }
 })

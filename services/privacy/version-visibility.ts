@@ -1,8 +1,8 @@
 // Decides which versions of a team's sites anybody may read by hash.
 //
-// A version is public if it is live, was live, or is a preview from before the network became a team, and nothing in it
-// or in the live version or the rules of its site needs protection. Zones are public too. In a network that requires
-// keys, zones and applications are not: any key with a right to their site reads them.
+// A version is public if it is live, or a preview from before the network became a team, and nothing in it or in the
+// live version or the rules of its site needs protection. If it has rule files, only its pages are public, and its
+// blocks are for keys with a right to its site. Zones are public, unless the network requires keys.
 
 import * as v from 'valibot'
 import { fromUtf8 } from '../../base/bytes.ts'
@@ -11,18 +11,18 @@ import { isFault } from '../../base/fault.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { settingsFiles } from '../../edge/sites/rule-files.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { optionsBytesMax } from '../functions/options-file.ts'
-import { applicationBytesMax, applicationFile } from '../hosting/application.ts'
+import { applicationFile } from '../hosting/application.ts'
 import type { SiteFiles } from '../site-files.ts'
 
 export interface VersionSources {
   /** Returns each name with the root that it points to. */
   readonly sites: () => Iterable<readonly [label: string, root: string | undefined]>
   readonly notesOf: (label: string) => readonly (VersionNote & { readonly by?: string })[]
-  readonly wasLive: (label: string, root: string) => Promise<boolean>
   readonly zones: () => Iterable<string>
   /** Whether the rules of a site keep visitors out, or are unknown. */
   readonly isRestricted: (label: string) => boolean
@@ -30,6 +30,8 @@ export interface VersionSources {
   /** Previews with an earlier date are public. */
   readonly convertedAt: () => number
   readonly files: SiteFiles
+  /** Throws the Faults of reading blocks. */
+  readonly hasFile: (root: string, path: string, signal: AbortSignal) => Promise<boolean>
 }
 
 /** How a site refers to a version. */
@@ -54,7 +56,7 @@ export function convertedAt(roster: Roster | undefined): number {
 export class VersionVisibility {
   readonly #sources: VersionSources
   readonly #protections = boundedCache<string, Promise<boolean>>(rootsMax)
-  readonly #applications = boundedCache<string, boolean>(rootsMax)
+  readonly #settingsFiles = boundedCache<string, readonly string[]>(rootsMax)
   #index: { uses: Map<string, VersionUse[]>; zones: ReadonlySet<string> } | undefined
 
   constructor(sources: VersionSources) {
@@ -82,30 +84,40 @@ export class VersionVisibility {
   /** Returns who may read a version: anybody, keys with any right to its site, or those that may see its versions. */
   async audienceOf(root: string): Promise<'anybody' | 'keys' | 'site'> {
     const isZone = (this.#index ??= this.#readIndex()).zones.has(root)
-    if (!isZone && !(await this.#isUnprotected(root))) return 'site'
-    return this.#sources.requiresKeys() && (isZone || (await this.#mayBeApplication(root)))
-      ? 'keys'
-      : 'anybody'
+    if (isZone) return this.#sources.requiresKeys() ? 'keys' : 'anybody'
+    if (!(await this.#isUnprotected(root))) return 'site'
+    return (await this.#settingsFilesOf(root)).length > 0 ? 'keys' : 'anybody'
   }
 
-  async #mayBeApplication(root: string): Promise<boolean> {
-    if (!this.#applications.has(root)) {
-      const limits = { bytesMax: applicationBytesMax, filesMax: 1 }
-      const found = await this.#sources.files
-        .read(root, applicationFile, limits, AbortSignal.timeout(readMs))
-        .catch(() => undefined)
-      if (found === undefined) return true
-      this.#applications.set(root, found.has(applicationFile))
+  /** Whether anybody may open the pages of a version at the host of its CID. An application has none. */
+  async hasPublicPages(root: string): Promise<boolean> {
+    if (await this.isPublic(root)) return true
+    return (await this.#isUnprotected(root)) && !(await this.#settingsFilesOf(root)).includes(applicationFile)
+  }
+
+  /** Returns all possible files for a version that cannot be read. */
+  async #settingsFilesOf(root: string): Promise<readonly string[]> {
+    if (!this.#settingsFiles.has(root)) {
+      const signal = AbortSignal.timeout(readMs)
+      const lookups = settingsFiles.map(path => this.#sources.hasFile(root, path, signal))
+      const exists = await Promise.all(lookups).catch(() => undefined)
+      if (exists === undefined) return settingsFiles
+      this.#settingsFiles.set(
+        root,
+        settingsFiles.filter((_, i) => exists[i]),
+      )
     }
-    return this.#applications.get(root)!
+    return this.#settingsFiles.get(root)!
   }
 
   async #isUnprotected(root: string): Promise<boolean> {
     if (this.isRestricted(root)) return false
-    for (const { label, kind, live } of this.usesOf(root)) {
-      if (kind === 'preview' || (await this.needsProtection(root))) continue
-      if (live !== undefined && (await this.needsProtection(live))) continue
-      if (kind !== 'kept' || (await this.#sources.wasLive(label, root))) return true
+    const uses = this.usesOf(root)
+    const isKept = uses.some(({ kind }) => kind === 'kept')
+    for (const { kind, live } of uses) {
+      const isShown = kind === 'live' || (kind === 'open preview' && !isKept)
+      if (!isShown || (await this.needsProtection(root))) continue
+      if (live === undefined || !(await this.needsProtection(live))) return true
     }
     return false
   }

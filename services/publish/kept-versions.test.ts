@@ -61,7 +61,7 @@ async function start(now = () => 2000, previewTtlMs = 60_000) {
     const kind = noteKind(rules, (label, added) => trimNotes(rules, notes, label, added))
     const notes: SharedStatements<StoredNote> = await network.start(number).statements.open(kind)
     const wasLive = (label: string, root: string) => history.wasLive(label, root)
-    const kept = new KeptVersions({ ...rules, notes, wasLive, bytesMax: 1000, sizeOf: () => 1 })
+    const kept = new KeptVersions({ ...rules, notes, wasLive })
     const find = (root: string) => kept.find('shop', versionLabel(root, 'shop')!)
     const addAll = (...all: VersionNote[]) => all.map(note => kept.add('shop', note))
     return { kept, notes, kind, history, find, addAll }

@@ -6,7 +6,6 @@
 // A version runs with secrets, so rights are checked at each request. A preview counts while its signer may make one.
 // An earlier version counts only if the chain shows that an account which is still trusted made it live.
 
-import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
@@ -32,10 +31,6 @@ export interface KeptVersionsOptions extends NoteRules {
   readonly notes: Statements<StoredNote>
   /** Whether an account that is still trusted made the version live (live-history.ts). */
   readonly wasLive: (label: string, root: string) => Promise<boolean>
-  /** Storage limit for the previews and earlier versions of one name. */
-  readonly bytesMax: number
-  /** Returns the size of a version that this edge stores completely. */
-  readonly sizeOf: (root: string) => number | undefined
 }
 
 /** A page that was opened this many publications ago still finds its hashed files. */
@@ -43,8 +38,6 @@ const earlierMax = 3
 
 export class KeptVersions {
   readonly #options: KeptVersionsOptions
-  /** A size stays known after its version is released, so that the version is not fetched again and again. */
-  readonly #sizes = boundedCache<string, number>(50_000)
 
   constructor(options: KeptVersionsOptions) {
     this.#options = options
@@ -140,26 +133,12 @@ export class KeptVersions {
     return versions.flatMap(({ root }) => (root === live ? [] : root))
   }
 
-  /** Returns the roots to store: two previews, the kept versions, and the other previews, as far as they fit. */
+  /** Returns the roots to store. Whatever is listed stays, and a full store refuses the next upload. */
   *roots(): Generator<string> {
-    const { bytesMax, sizeOf, nameOf } = this.#options
     for (const label of this.labels()) {
-      const notes = this.notesOf(label)
-      const rootsOf = (isPreview: boolean): string[] =>
-        notes
-          .filter(note => note.isPreview === isPreview)
-          .flatMap(({ versions }) => versions.map(one => one.root))
-      const earlier = rootsOf(false)
-      const previews = rootsOf(true)
-      const live = nameOf(label)?.root
-      let bytes = 0
-      for (const root of new Set([...previews!.slice(0, 2), ...earlier!, ...previews!])) {
-        if (root === live) continue
-        if (!this.#sizes.has(root) && sizeOf(root) !== undefined) this.#sizes.set(root, sizeOf(root))
-        bytes += this.#sizes.peek(root) ?? 0
-        if (bytes > bytesMax) break
-        yield root
-      }
+      const live = this.#options.nameOf(label)?.root
+      const versions = this.notesOf(label).flatMap(note => note.versions)
+      for (const root of new Set(versions.map(one => one.root))) if (root !== live) yield root
     }
   }
 

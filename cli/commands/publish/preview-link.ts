@@ -40,7 +40,8 @@ async function revoke(name: string, options: LinkOptions): Promise<void> {
   const { generation, unconfirmed } = await revokePreviewLinks({ ...(await requestFor(options)), site: name })
   if (options.json) return printJson({ name, generation, unconfirmed })
   createTerminal().line(
-    `\n  The links to previews of ${name} were revoked. To get new ones: inxt preview-link ${name}\n`,
+    `\n  The links to previews and earlier versions of ${name} were revoked. ` +
+      `To get new ones: inxt preview-link ${name}, or inxt history ${name}\n`,
   )
   if (unconfirmed.length > 0) printWarning(`These edges have not confirmed it yet: ${listed(unconfirmed)}`)
 }

@@ -25,7 +25,6 @@ import type { VersionSource } from '../../../client/publish/version-notes.ts'
 import { listSites } from '../../../client/team/team-requests.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { scanFolder } from '../../../content/io/scan-folder.ts'
-import { versionId } from '../../../edge/sites/version-hosts.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { neverExpires } from '../../../registry-contract/names/name-expiry.ts'
 import { startProgress } from '../../brief-progress.ts'
@@ -35,7 +34,7 @@ import { requestFor, requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 import { exceptionsOf } from './gate-options.ts'
 import { printChanges } from './print-file-changes.ts'
-import { changesText, commandText, printLiveOutcome } from './print-outcome.ts'
+import { changesText, printLiveOutcome } from './print-outcome.ts'
 import { type PublishingOptions, sessionOptions, timeText } from './publication-options.ts'
 import { keepReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
@@ -118,12 +117,6 @@ export async function rollback(
     line('\n  A rollback changes neither your folder nor the commits in git.')
     line('  If the mistake is there, correct it, or the next publication brings it back.')
   }
-  const replacedUrl = browserUrl(changed.replacedUrls ?? [], network)
-  if (replacedUrl === undefined) return
-  const id = versionId(changed.root)
-  const drop = commandText(['rollback', name, id, '--if-live', id, '--drop-earlier'], options)
-  line(`\n  The replaced version is still online at ${replacedUrl}`)
-  line(`  To delete it and all earlier versions: ${drop}`)
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */
@@ -195,6 +188,10 @@ export async function history(
         isRollback ? `restored ${texts[i]}`.trim() : texts[i]!,
       ]),
     )
+    if (versions.some(({ cid, url }) => url !== null && cid !== versions[0]!.cid))
+      terminal.line(
+        "\n  An earlier version opens only with its link, which needs a key of the site's publishers.",
+      )
     if (versions.slice(1).some(({ cid }) => cid))
       terminal.line(
         `\n  \`inxt rollback ${name}\` goes back one version, or to the number or version that you add`,

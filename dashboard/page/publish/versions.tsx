@@ -54,7 +54,11 @@ export function Versions(props: SiteProps) {
           </Table>
         </Card>
       )}
-      <Card class="wide" title="Versions" note="The last ten stay online at addresses of their own.">
+      <Card
+        class="wide"
+        title="Versions"
+        note="The last ten are kept. An earlier one opens only with its link."
+      >
         <Table heads={heads} class="rows versions" empty="Nothing was published yet">
           {versions.map((version, i) => (
             <Row

@@ -14,13 +14,18 @@ export interface VisitSources {
   readonly channel: Peers['channel']
   readonly sites: Pick<HostedSites, 'labelOf'>
   readonly serves: (label: string, peer: string) => boolean
+  readonly isPrivateNetwork?: boolean
   /** Returns the request pipeline of this edge, once it exists. */
   readonly pipeline: () => Handler | undefined
   readonly onBug: (error: unknown) => void
 }
 
-/** Answers forwarded requests. Only an edge that the site admits may say who the visitor is. */
-export function acceptVisits({ channel, sites, serves, pipeline, onBug }: VisitSources): void {
+/**
+ * Answers forwarded requests. Only an edge that the site admits may say who the visitor is, and, on an open
+ * network, that the visitor has a link.
+ */
+export function acceptVisits(sources: VisitSources): void {
+  const { channel, sites, serves, isPrivateNetwork, pipeline, onBug } = sources
   const server = new StreamServer(onBug)
   channel.listen(service, {
     accept(from) {
@@ -37,7 +42,7 @@ export function acceptVisits({ channel, sites, serves, pipeline, onBug }: VisitS
           return handler({
             ...request,
             secure,
-            isFromTeam: true,
+            isFromTeam: isPrivateNetwork || serves(label, from.peer),
             client: isBelieved ? visitor : from.address,
           })
         })

@@ -402,7 +402,7 @@ export class FunctionRunner {
         ...Object.fromEntries(databases.map(([name, database]) => [name, timed(database)])),
         cache: cacheBinding(this.#responses, keysOf(responses), responses, Date.now),
         assets: assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey),
-        internet: withOwnSite(internet, this.pipeline, hostname => this.#ownHost(site, hostname), isPreview),
+        internet: withOwnSite(internet, this.pipeline, hostname => this.#ownHost(site, hostname), filesOf),
       },
       onLog: logLine,
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),
