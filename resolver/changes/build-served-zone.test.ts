@@ -142,7 +142,7 @@ test('a signed zone is valid as a whole, now and a year later', async () => {
   }
 })
 
-test('a signed zone answers for services, and its denials then cover none of them', async () => {
+test('a signed zone answers for services', async () => {
   const records = await logWith('@ MX 10 mail')
   const key = signingKey(records.apex, false, 15, new Uint8Array(32).fill(1))
   const log = await edited(records, draft => {
@@ -168,15 +168,12 @@ test('a signed zone answers for services, and its denials then cover none of the
   })
   const setAt = (host: string, type: number) =>
     zone.node(parseName(host), log.apex)?.rrset(type) as Rrset | undefined
-  const ends = (): string[] =>
-    zone.denial!.nxdomain(parseName('dd.example.com'), log.apex).map(({ name }) => nameText(name).slice(0, 2))
-  const [keys, chain] = [setAt('example.com', types.DNSKEY), ends()]
+  const keys = setAt('example.com', types.DNSKEY)
   assert.equal(setAt('demo._http._tcp.example.com', types.SRV), undefined)
   instances = [{ ...demo, port: 80, text: [new Uint8Array()], addresses: [{ ipv4: '192.0.2.9' }] }]
   assert.equal(setAt('demo._http._tcp.example.com', types.SRV)!.signatures.length, 1)
   assert.equal(setAt('example.com', types.MX)!.signatures.length, 1)
   assert.deepEqual(setAt('example.com', types.DNSKEY), keys)
-  assert.deepEqual([chain[0] === 'dc', ends()[0]], [false, 'dc'])
 })
 
 test('a secret that is not a valid key for its algorithm signs nothing', () => {

@@ -1,22 +1,23 @@
 // Puts together the zone that an edge answers from, out of the change log of a domain.
 
 import { isFault } from '../../base/fault.ts'
+import { signOnline } from '../dnssec/online-signed-zone.ts'
 import type { OnlineSigner } from '../dnssec/online-signer.ts'
-import { signOnDemand } from '../dnssec/sign-on-demand.ts'
+import { signedTransfer } from '../dnssec/signed-transfer.ts'
+import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
-import type { ResourceRecord } from '../wire/record.ts'
 import { withChallenges } from '../zone/acme-challenges.ts'
 import { withServices } from '../zone/dns-sd-zones.ts'
 import type { Names } from '../zone/registered-names.ts'
+import type { Rrset } from '../zone/rrset.ts'
 import { createUnavailableZone, type Zone, type ZoneNode } from '../zone/zone.ts'
 import { admittedList } from './change.ts'
 import type { ChangeLog } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { keyRecords } from './key-records.ts'
-import { withSignedServices } from './signed-services.ts'
 import type { CheckedServer, Surroundings } from './surroundings.ts'
 import { type Audience, isPresigned, ZoneRecords } from './zone-records.ts'
-import { chainedView, plainView, presignedView, type ViewSource } from './zone-view.ts'
+import { plainView, presignedView } from './zone-view.ts'
 
 export interface BuildOptions {
   readonly names: Names
@@ -41,6 +42,7 @@ export interface BuiltZone {
 
 /** The host of a site has addresses of both families, an HTTPS record and a DNSLink. */
 const recordsPerSite = 10
+const siteTypes = [types.A, types.AAAA, types.HTTPS]
 const bare = { sites: new Map(), checked: [], problems: [] }
 
 /**
@@ -86,7 +88,8 @@ export function zoneOfRecords(
   const { names, knowledge, signerFor, nowS } = options
   const listed = admittedList(settings)
   const admitted = listed && new Set(listed)
-  const sourceWith = (keys: readonly ResourceRecord[]): ViewSource => ({
+  const keys = signerFor === undefined ? [] : keyRecords(log, around.lacksDs)
+  const view = plainView(log, {
     generated: audience === 'answers' ? content.generated : content.transferredNames(),
     at(name) {
       const { records, chosen } = content.at(name, audience)
@@ -94,18 +97,17 @@ export function zoneOfRecords(
       return { records: name === '@' ? [...records, ...keys] : records, answering }
     },
   })
-  const unchained = (): Zone => withChallenges(plainView(log, sourceWith([])), names)
-  const { site } = around
-  if (signerFor === undefined)
-    return site === undefined ? unchained() : withServices(unchained(), site, names)
-  const chained = chainedView(log, sourceWith(keyRecords(log, around.lacksDs)))
-  const signer = signerFor(log.names.recordCount + recordsPerSite * content.sites.size)
-  const signing = { signer, nowS, addressTtlS: around.addressTtlS }
-  const signed = signOnDemand(
-    withChallenges({ ...chained, denial: undefined }, names),
-    chained.denial!,
-    signing,
-  )
-  if (site === undefined || names.service === undefined) return signed
-  return withSignedServices(signed, site, names, { ...signing, unchained })
+  const unsigned = withServices(withChallenges(view, names), around.site, names)
+  if (signerFor === undefined) return unsigned
+  const own = signerFor(log.names.recordCount + recordsPerSite * content.sites.size)
+  // The key-signing key is elsewhere, so its sets come signed.
+  const sign = (set: Rrset): Rrset => (set.signatures.length > 0 ? set : own.sign(set, nowS()))
+  const signer = { ...own, sign }
+  const site = { ttlS: around.addressTtlS, types: () => siteTypes }
+  return {
+    // Compact denial would cost as many signatures, and lose NXDOMAIN (docs/decisions/0034).
+    ...signOnline(unsigned, { denial: 'covering', signer, keySigner: signer, keySets: [], nowS, site }),
+    signsServices: true,
+    sets: () => signedTransfer(view, sign),
+  }
 }

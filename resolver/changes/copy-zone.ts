@@ -2,6 +2,7 @@
 
 import type { Work } from '../../base/work-in-steps.ts'
 import { signingKeyOf } from '../dnssec/dnskey.ts'
+import { nsec3Hash, nsec3Owner } from '../dnssec/nsec.ts'
 import { createOnlineSigner, type OnlineSigner } from '../dnssec/online-signer.ts'
 import type { LogSource } from '../replica/zone-sources.ts'
 import { type CopiedRecords, copiedLines } from '../transfer/copied-zone.ts'
@@ -50,8 +51,13 @@ export function* copyZone(source: LogSource, terms: CopyTerms): Work<CopiedRecor
     yield
   }
   const sites = terms.sites.map(({ name, hosts }) => ({ name, hosts, records: [] as string[] }))
+  // The two versions of a host may have different types, and so different NSEC3 records.
+  const ownersOf = (host: Name): Name[] =>
+    terms.signer ? [host, foldCase(nsec3Owner(nsec3Hash(host), source.log.apex))] : [host]
   const siteAt = new Map<Name, (typeof sites)[number]>(
-    sites.flatMap(site => site.hosts.map(host => [parseName(host), site] as const)),
+    sites.flatMap(site =>
+      site.hosts.flatMap(host => ownersOf(parseName(host)).map(owner => [owner, site] as const)),
+    ),
   )
   for (const set of sites.length === 0 ? [] : zoneWith(source, [terms.edge], terms).sets!()) {
     siteAt.get(foldCase(set.name))?.records.push(...copiedLines(set))

@@ -1,5 +1,5 @@
-// The hosts of a zone that show a site, and the records that they get: fixed addresses for secondaries and for the NSEC
-// chain, an HTTPS record, and a DNSLink.
+// The hosts of a zone that show a site, and the records that they get: fixed addresses for secondaries, an HTTPS
+// record, and a DNSLink.
 
 import { httpsData } from '../selection/https-record.ts'
 import { types } from '../wire/codes.ts'

@@ -63,7 +63,7 @@ export function recordsIn(zone: Zone): ResourceRecord[] {
 /** Returns sorted lines such as `www 60 A 192.0.2.1`, without the records of a signer. */
 export function linesIn(zone: Zone): string[] {
   return recordsIn(zone)
-    .filter(({ type }) => !['RRSIG', 'NSEC', 'DNSKEY'].includes(typeText(type)))
+    .filter(({ type }) => !['RRSIG', 'NSEC3', 'NSEC3PARAM', 'DNSKEY'].includes(typeText(type)))
     .map(
       ({ name, ttlS, type, data }) =>
         `${relativeName(name, zone.apex)} ${ttlS} ${typeText(type)} ${dataText(data, type)}`,

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import { seededRandom } from '../../base/random.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
-import { nsec3Chain, nsec3Param, nsecChain } from '../dnssec/nsec.ts'
+import { nsec3Chain, nsec3Param, nsecChain, nsecSet } from '../dnssec/nsec.ts'
 import type { OnlineSigner } from '../dnssec/online-signer.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
 import { chainNames } from '../dnssec/sign-zone.ts'
@@ -34,7 +34,11 @@ const around: Surroundings = {
   serialOffset: 0,
 }
 /** Signatures depend only on their sets, which the tests compare. */
-const signer: OnlineSigner = { sign: set => set, deny: () => assert.fail(), counts: { signed: 0, kept: 0 } }
+const signer: OnlineSigner = {
+  sign: set => set,
+  deny: ({ name, next = name, present, ttlS }) => nsecSet(name, next, present as number[], ttlS),
+  counts: { signed: 0, kept: 0 },
+}
 const optionsOf = (isSigned: boolean): BuildOptions => ({
   names: { site: () => undefined, serial: () => 1 },
   knowledge: { healthy: servers => servers, rttMs: () => undefined },
@@ -94,13 +98,13 @@ async function* versionsOf(seed: number, steps: number): AsyncGenerator<ChangeLo
   }
 }
 
-function answersOf(zone: Zone, questionTypes: readonly number[]): string[] {
+function answersOf(zone: Zone, questionTypes: readonly number[], dnssecOk = true): string[] {
   const lookUp = createZoneLookup([zone])
   const plain = (key: string, value: unknown) =>
     key === 'data' ? Buffer.from(dataOctets(value as never)).toString('hex') : value
   return asked.flatMap(name =>
     questionTypes.map(type => {
-      const found = lookUp({ name: absoluteName(name, zone.apex), type, class: classes.IN }, true)
+      const found = lookUp({ name: absoluteName(name, zone.apex), type, class: classes.IN }, dnssecOk)
       return `${name} ${type} ${JSON.stringify(found, plain)}`
     }),
   )
@@ -123,19 +127,18 @@ test('a zone that changes step by step answers like one that is built whole', as
       )
       assert.deepEqual([built.sites, built.problems], [whole.sites, whole.problems], `seed ${seed}`)
       assert.deepEqual(answersOf(built.zone, [types.A]), answersOf(whole.zone, [types.A]), `seed ${seed}`)
-      // The chain of the packed zone comes from the code that signs zone files. A name without records is in it too.
       const all = [...whole.zone.sets!()]
-      const sets = all.filter(({ type }) => type !== types.NSEC)
-      const listed = log
-        .recordSets()
-        .map(({ name }) => ({ ...all[0]!, name: absoluteName(name, log.apex), type: types.NSEC }))
-      const chain = options.signerFor ? nsecChain(chainNames(log.apex, [...sets, ...listed]), 60) : []
-      if (listed.some(({ name }) => ![...sets, ...chain].some(set => set.name === name))) continue
-      const packed = createZone(recordsIn([...sets, ...chain]), log.apex)
+      const sets = all.filter(({ type }) => type !== types.NSEC3)
+      // The expected chain comes from the code that signs zone files.
+      const chain = options.signerFor ? nsec3Chain(log.apex, chainNames(log.apex, sets), 60) : []
+      assert.deepEqual(all.slice(sets.length), chain, `seed ${seed}`)
+      const listed = log.recordSets().map(({ name }) => absoluteName(name, log.apex))
+      if (listed.some(name => !sets.some(set => set.name === name))) continue
+      const packed = createZone(recordsIn(all), log.apex)
       const hasGlue = (answer: string): boolean =>
         answer.includes('"glue"') && answer.includes('"authorities"')
       const [own, wanted] = [built.zone, packed].map(zone =>
-        answersOf(zone, fixedTypes).map(answer =>
+        answersOf(zone, [types.TXT, types.DS, types.HTTPS], false).map(answer =>
           hasGlue(answer) ? answer.replace(/"glue".*/, '') : answer,
         ),
       )

@@ -1,9 +1,9 @@
 // A zone that is read from the names of a log. Nothing is built in advance, so a new version costs the same in a zone
-// of any size. A node is made when it is first asked for, and its NSEC record follows from its neighbour in the index.
+// of any size. A node is made when it is first asked for.
 
 import { isFault } from '../../base/fault.ts'
 import { SortedMap } from '../../base/sorted-map.ts'
-import { nsec3Hash, nsecSet } from '../dnssec/nsec.ts'
+import { nsec3Hash } from '../dnssec/nsec.ts'
 import { negativeTtlS } from '../dnssec/online-signer.ts'
 import { types } from '../wire/codes.ts'
 import { canonicalKey, type Name, parentOf } from '../wire/name.ts'
@@ -35,24 +35,14 @@ const lastKey = '\x01'
 
 /** Returns a zone without proofs. All functions of this file throw a Fault if the records of the apex are invalid. */
 export function plainView(log: LogContent, source: ViewSource): Zone {
-  return new View(log, source, false).zone(undefined)
-}
-
-/** Returns a zone with an NSEC chain that has no signatures. */
-export function chainedView(log: LogContent, source: ViewSource): Zone {
-  const view = new View(log, source, true)
-  const at = (key: string): Rrset => {
-    const node = view.nodeOfSet(view.nameBefore(key))
-    return (node.hiddenBy ?? node).rrset(types.NSEC)!
-  }
-  return view.zone(nsecDenial({ at, match: () => undefined }, log.apex))
+  return new View(log, source).zone(undefined)
 }
 
 /** Returns the records of a primary server as they are, with its NSEC or NSEC3 chain. */
 export function presignedView(log: LogContent): Zone {
   const { apex, names } = log
   const at = (name: string) => ({ records: names.setsAt(name).flatMap(set => recordsOfSet(set, apex)) })
-  const view = new View(log, { generated: new SortedMap(), at }, false)
+  const view = new View(log, { generated: new SortedMap(), at })
   const linkAt = (mark: Mark, key: string): Node =>
     view.nodeOfSet(names.markedBefore(mark, key) ?? names.markedBefore(mark, lastKey)!)
   if (view.top.rrset(types.NSEC) !== undefined) {
@@ -76,16 +66,14 @@ class View {
   readonly top: Node
   readonly #log: LogContent
   readonly #source: ViewSource
-  readonly #isChained: boolean
   readonly #apexKeyBytes: number
   readonly #soa: Rrset
   /** Of the missing names, only wildcards are kept, because each query for a random name asks for one. */
   readonly #nodes = new Map<Name, Node | null>()
 
-  constructor(log: LogContent, source: ViewSource, isChained: boolean) {
+  constructor(log: LogContent, source: ViewSource) {
     this.#log = log
     this.#source = source
-    this.#isChained = isChained
     this.#apexKeyBytes = canonicalKey(log.apex).length
     this.top = this.#create(log.apex)!
     const soa = this.top.rrset(types.SOA)!
@@ -105,13 +93,6 @@ class View {
   /** `name` is that of a record set, and must exist. */
   nodeOfSet(name: string): Node {
     return this.#find(absoluteName(name, this.#log.apex))!
-  }
-
-  /** Returns the last name whose key is not after `key`. */
-  nameBefore(key: string): string {
-    const own = this.#log.names.all.atOrBefore(key)!
-    const generated = this.#source.generated.atOrBefore(key)
-    return generated !== undefined && generated[0] > own[0] ? generated[1] : own[1][0]!.name
   }
 
   /** Returns the first name whose key is not before `key`, with its key. */
@@ -149,15 +130,10 @@ class View {
     const isListed = first?.[0] === key
     if (!isListed && !first?.[0].startsWith(`${key}\0`)) return undefined
     const parent = key === '' ? undefined : this.#find(parentOf(name))
-    if (!isListed) return new Node(name, parent, [], undefined)
+    if (!isListed) return new Node(name, parent, [])
     try {
       const { records, answering } = this.#source.at(first[1])
-      const node = new Node(
-        name,
-        parent,
-        rrsetsOf(records),
-        this.#isChained ? own => this.#link(own, key) : undefined,
-      )
+      const node = new Node(name, parent, rrsetsOf(records))
       if (answering !== undefined && node.cut === undefined) node.answering = answering(node)
       // The owner of an NSEC3 record does not exist as a name in the zone (RFC 5155 §7.2.8).
       if (node.hashed !== undefined && node.empty && !this.#from(`${key}\0`)?.[0].startsWith(`${key}\0`))
@@ -165,23 +141,8 @@ class View {
       return node
     } catch (fault) {
       if (!isFault(fault) || parent === undefined) throw fault
-      const node = new Node(name, parent, [], this.#isChained ? own => this.#link(own, key) : undefined)
-      return Object.assign(node, { fault, answering: failing })
+      return Object.assign(new Node(name, parent, []), { fault, answering: failing })
     }
-  }
-
-  #link(node: Node, key: string): Rrset {
-    const { apex } = this.#log
-    const next = this.#from(node.hides ? `${key}\x01` : `${key}\0`)
-    const present = node.types.filter(
-      type => node.cut === undefined || type === types.NS || type === types.DS,
-    )
-    return nsecSet(
-      node.name,
-      next === undefined ? apex : absoluteName(next[1], apex),
-      present,
-      this.#soa.ttlS,
-    )
   }
 }
 
@@ -198,40 +159,23 @@ class Node implements Cut {
   /** Set if the name's records cannot be read. */
   readonly fault: Error | undefined
   answering: ZoneNode | undefined = this
-  readonly #own: readonly Rrset[]
-  readonly #linkOf: ((node: Node) => Rrset) | undefined
-  #link: Rrset | undefined
+  readonly sets: readonly Rrset[]
 
-  constructor(
-    name: Name,
-    parent: Node | undefined,
-    sets: readonly Rrset[],
-    linkOf: ((node: Node) => Rrset) | undefined,
-  ) {
+  constructor(name: Name, parent: Node | undefined, sets: readonly Rrset[]) {
     this.name = name
     this.hashed = sets.find(({ type }) => type === types.NSEC3)
-    this.#own = this.hashed === undefined ? sets : sets.filter(set => set !== this.hashed)
+    this.sets = this.hashed === undefined ? sets : sets.filter(set => set !== this.hashed)
     const isCut = parent !== undefined && this.rrset(types.NS) !== undefined
     this.cut = parent?.cut ?? (isCut ? this : undefined)
     this.hides = isCut || this.rrset(types.DNAME) !== undefined
     this.hiddenBy = parent?.hiddenBy ?? (parent?.hides ? parent : undefined)
-    this.#linkOf = this.hiddenBy === undefined ? linkOf : undefined
   }
 
   get empty(): boolean {
-    return this.#own.length === 0 && this.#linkOf === undefined
-  }
-
-  get types(): number[] {
-    return this.#own.map(({ type }) => type)
-  }
-
-  get sets(): readonly Rrset[] {
-    return this.#linkOf === undefined ? this.#own : [...this.#own, this.rrset(types.NSEC)!]
+    return this.sets.length === 0
   }
 
   rrset(type: number): Rrset | undefined {
-    if (type === types.NSEC && this.#linkOf !== undefined) return (this.#link ??= this.#linkOf(this))
-    return this.#own.find(set => set.type === type)
+    return this.sets.find(set => set.type === type)
   }
 }

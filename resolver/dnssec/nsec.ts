@@ -60,7 +60,7 @@ function salted(octets: Uint8Array, salt: Uint8Array): Uint8Array {
   return salt.length === 0 ? octets : concatBytes([octets, salt])
 }
 
-function nsec3Owner(hash: Uint8Array, apex: Name): Name {
+export function nsec3Owner(hash: Uint8Array, apex: Name): Name {
   return childOf(base32Text(hash), apex)
 }
 
@@ -127,13 +127,21 @@ export function nsec3Chain(
       all.set(at, { name: at, types: [], isSigned: false })
     }
   }
-  const hashed = [...all.values()].map(at => ({ at, hash: Buffer.from(nsec3Hash(at.name, options)) }))
+  const hashed = [...all.values()].map(at => ({ ...at, hash: Buffer.from(nsec3Hash(at.name, options)) }))
   hashed.sort((a, b) => a.hash.compare(b.hash))
-  return hashed.map(({ at, hash }, i) => {
-    const present = at.isSigned ? [...at.types, types.RRSIG] : at.types
-    const next = hashed[(i + 1) % hashed.length]!.hash
-    const rdata = [paramBytes(0, options), Uint8Array.of(next.length), next, typesBitmap(present)]
-    const data = [dataOf(types.NSEC3, concatBytes(rdata))]
-    return { name: nsec3Owner(hash, apex), type: types.NSEC3, ttlS, data, signatures: [] }
-  })
+  return hashed.map((at, i) => nsec3Link(apex, at, hashed[(i + 1) % hashed.length]!.hash, ttlS, options))
+}
+
+/** Returns one NSEC3 record as a set without signatures. `next` is the following hash. */
+export function nsec3Link(
+  apex: Name,
+  at: Omit<ChainName, 'name'> & { readonly hash: Uint8Array },
+  next: Uint8Array,
+  ttlS: number,
+  options = nsec3Default,
+): Rrset {
+  const present = at.isSigned ? [...at.types, types.RRSIG] : at.types
+  const rdata = [paramBytes(0, options), Uint8Array.of(next.length), next, typesBitmap(present)]
+  const data = [dataOf(types.NSEC3, concatBytes(rdata))]
+  return { name: nsec3Owner(at.hash, apex), type: types.NSEC3, ttlS, data, signatures: [] }
 }

@@ -22,7 +22,6 @@ import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import { type Denial, wildcardOf } from '../zone/denial-proofs.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Cut, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
-import { nsecSet } from './nsec.ts'
 import { nameBeyond, type OnlineSigner } from './online-signer.ts'
 
 export interface OnlineZoneOptions {
@@ -56,7 +55,7 @@ export function signOnline(zone: Zone, options: OnlineZoneOptions): Zone {
   // Zones create a node for each question, so wrapped nodes cannot be cached.
   const wrap = (node: ZoneNode, name: Name): OnlineNode => {
     const { cut } = node
-    const own = new OnlineNode(name, node, options, name === zone.apex)
+    const own = new OnlineNode(name, node, options, zone)
     if (cut !== undefined) own.cut = cut.name === name ? own : wrap(cut, cut.name)
     return own
   }
@@ -80,17 +79,17 @@ class OnlineNode implements Cut {
   cut: OnlineNode | undefined = undefined
   private readonly node: ZoneNode
   private readonly options: OnlineZoneOptions
-  private readonly isApex: boolean
+  private readonly zone: Zone
 
-  constructor(name: Name, node: ZoneNode, options: OnlineZoneOptions, isApex: boolean) {
+  constructor(name: Name, node: ZoneNode, options: OnlineZoneOptions, zone: Zone) {
     this.name = name
     this.node = node
     this.options = options
-    this.isApex = isApex
+    this.zone = zone
   }
 
   private get keySets(): readonly Rrset[] {
-    return this.isApex ? this.options.keySets : []
+    return this.name === this.zone.apex ? this.options.keySets : []
   }
 
   get empty(): boolean {
@@ -101,6 +100,12 @@ class OnlineNode implements Cut {
     const { signer, keySigner, nowS } = this.options
     const keys = this.keySets.find(set => set.type === type)
     if (keys !== undefined) return keySigner.sign(keys, nowS())
+    // Every denial lists NSEC among the types of its name, so a query for this type must get one.
+    if (type === types.NSEC && this.cut === undefined)
+      return signer.deny(
+        { name: this.name, present: this.present, ttlS: this.zone.soa(this.zone.apex).ttlS },
+        nowS(),
+      )
     const set = this.node.rrset(type)
     if (set === undefined || !this.isOurs(type)) return set
     if ('data' in set) return signer.sign(this.owned(set), nowS())
@@ -128,7 +133,10 @@ class OnlineNode implements Cut {
 
   get sets(): readonly Rrset[] {
     const own = this.present.map(type => this.rrset(type))
-    return own.filter((set): set is Rrset => set !== undefined && 'data' in set)
+    const fixed = own.filter((set): set is Rrset => set !== undefined && 'data' in set)
+    if (fixed.length > 0 || this.cut !== undefined) return fixed
+    // ANY needs an answer also at a host whose only records are chosen for each query.
+    return (this.node.sets ?? []).map(set => this.options.signer.sign(this.owned(set), this.options.nowS()))
   }
 
   /** At a delegation, only the DS belongs to this zone. */
@@ -157,32 +165,39 @@ function denialOf(
 ): Denial {
   const { denial, nowS } = options
   const ttlS = (): number => zone.soa(zone.apex).ttlS
-  const deny = (name: Name, present: readonly number[] | 'none'): Rrset =>
-    options.signer.deny({ name, present, ttlS: ttlS() }, nowS())
+  const deny = (name: Name, present: readonly number[] | 'none', isMissing: boolean): Rrset =>
+    options.signer.deny({ name, present, ttlS: ttlS(), isMissing }, nowS())
+  const presentWithout = (name: Name, type: number | undefined): number[] =>
+    presentAt(name).filter(other => other !== type)
   /**
    * Denies `name` and everything below it. A validator derives the closest encloser from the common part of both
    * ends.
    */
   const cover = (name: Name): Rrset => {
     const before = nameBefore(name)
-    const present = before === parentOf(name) ? presentAt(before) : []
-    return options.signer.sign(nsecSet(before, nameBeyond(name), present, ttlS()), nowS())
+    const range = { name: before, next: nameBeyond(name), present: presentAt(before) }
+    return options.signer.deny({ ...range, ttlS: ttlS(), isMissing: true }, nowS())
   }
   const nearer = (name: Name, encloser: Name): Name => ancestorOf(name, labelCount(encloser) + 1)
   return {
     compact: denial === 'compact',
+    isOnline: true,
     nodata: (name, type) => {
       // A site may have edges, but none of the chosen ones has the type.
-      const present = presentAt(name).filter(other => other !== type)
+      const present = presentWithout(name, type)
       // The zone is not authoritative for names below a delegation (RFC 9824 §3.4).
-      if (!present.includes(types.NS) || name === zone.apex) return [deny(name, present)]
-      return [options.signer.sign(nsecSet(name, nameBeyond(name), present, ttlS()), nowS())]
+      if (!present.includes(types.NS) || name === zone.apex) return [deny(name, present, false)]
+      return [options.signer.deny({ name, next: nameBeyond(name), present, ttlS: ttlS() }, nowS())]
     },
     nxdomain: (name, encloser) => {
-      if (denial === 'compact') return [deny(name, 'none')]
+      if (denial === 'compact') return [deny(name, 'none', true)]
       return [cover(nearer(name, encloser)), cover(wildcardOf(encloser))]
     },
-    wildcardNodata: (name, encloser) => [deny(name, presentAt(wildcardOf(encloser)))],
+    wildcardNodata: (name, encloser, type) => {
+      const present = presentWithout(wildcardOf(encloser), type)
+      if (denial === 'compact') return [deny(name, present, true)]
+      return [deny(wildcardOf(encloser), present, false), cover(nearer(name, encloser))]
+    },
     wildcard: (name, encloser) => [cover(nearer(name, encloser))],
   }
 }
@@ -198,9 +213,17 @@ export function nameBefore(name: Name): Name {
   const label = labelsOf(foldCase(name))[0]!
   const last = label.charCodeAt(label.length - 1)
   const head = label.slice(0, -1)
-  if (last === 0) return head === '' ? parent : childOf(head, parent)
+  if (last === 0) return head === '' ? parent : lastNameWithin(childOf(head, parent))
   // Upper case letters are skipped, as in `nameAfter`.
   const start = head + String.fromCharCode(last === 0x5b ? 0x40 : last - 1)
   const room = Math.min(labelBytesMax, nameBytesMax - 1 - parent.length)
-  return childOf(start.padEnd(room, '\xff'), parent)
+  return start.length < room
+    ? childOf(start.padEnd(room, '\xff'), parent)
+    : lastNameWithin(childOf(start, parent))
+}
+
+/** `name` may exist, and a range that begins there would deny the names below it. */
+function lastNameWithin(name: Name): Name {
+  const room = Math.min(labelBytesMax, nameBytesMax - 1 - name.length)
+  return room > 0 ? childOf('\xff'.repeat(room), name) : name
 }

@@ -1,7 +1,7 @@
-// Signs answers as they are given, for a zone whose operator runs all edges and gives them the key.
+// Signs answers as they are given, for a zone whose key this server holds.
 //
 // Answers that depend on the client cannot all be signed in advance. Each set is signed when it is first returned,
-// and the signature is cached. One generated record denies a name or type (compact denial, RFC 9824), so the zone
+// and the signature is cached. Generated records deny a name or type (RFC 9824, RFC 4470), so the zone
 // cannot be listed, and a query for a random name costs one signature. A denial's TTL is the lower of the SOA's TTL
 // and its last field (RFC 9077). The SOA beside it gets the same TTL, because checkers report an RRSIG(SOA) that
 // outlives its set.
@@ -39,6 +39,10 @@ export interface OnlineSigner {
 export type Denial = {
   /** Owner of the NSEC, spelled as in the question. */
   readonly name: Name
+  /** End of the denied range. Defaults to the first name after `name`. */
+  readonly next?: Name
+  /** Whether the question named no name of the zone, so that clients can cause any number of such denials. */
+  readonly isMissing?: boolean
   /**
    * The types do not include RRSIG, NSEC and NXNAME. A missing name has `none`, and an empty non-terminal an empty
    * list.
@@ -46,6 +50,9 @@ export type Denial = {
   readonly present: readonly number[] | 'none'
   readonly ttlS: number
 }
+
+/** Cached denials of missing names, for each zone. */
+const missingMax = 256
 
 interface CacheEntry {
   readonly set: Rrset
@@ -61,10 +68,11 @@ export function createOnlineSigner(options: OnlineOptions): OnlineSigner {
    * Cache keys of sets. A zone returns the same object for the same set, so its content is read only once.
    */
   const ids = new WeakMap<Rrset, string>()
+  /** Random names must not evict the zone's own signatures, which would also enlarge every IXFR. */
+  let missing: LRUCache<string, CacheEntry> | undefined
   let signed = 0
-  const sign = (set: Rrset, nowS: number): Rrset => {
-    const id = ids.get(set) ?? idOf(set)
-    const found = cache.get(id)
+  const cached = (within: typeof cache, id: string, nowS: number, unsigned: () => Rrset): Rrset => {
+    const found = within.get(id)
     // After the clock went back, cached signatures begin in the future or last too long, so they are replaced.
     const isFresh =
       found !== undefined &&
@@ -72,17 +80,24 @@ export function createOnlineSigner(options: OnlineOptions): OnlineSigner {
       nowS < found.renewAtS &&
       nowS > found.renewAtS - options.lifetimeS
     if (isFresh) return found.set
-    const fresh = signNow(set, options, nowS)
+    const fresh = signNow(unsigned(), options, nowS)
     signed++
-    ids.set(set, id)
-    cache.set(id, fresh)
+    within.set(id, fresh)
     return fresh.set
   }
   return {
-    sign,
-    deny: ({ name, present, ttlS }, nowS) => {
-      const found = present === 'none' ? [types.NXNAME] : present
-      return sign(nsecSet(name, nameAfter(name), found, ttlS), nowS)
+    sign(set, nowS) {
+      const id = ids.get(set) ?? idOf(set)
+      return cached(cache, id, nowS, () => {
+        ids.set(set, id)
+        return set
+      })
+    },
+    deny({ name, next, present, ttlS, isMissing = present === 'none' }, nowS) {
+      const within = isMissing ? (missing ??= new LRUCache({ max: missingMax })) : cache
+      return cached(within, `NSEC ${ttlS} ${present} ${name}\0${next ?? ''}`, nowS, () =>
+        nsecSet(name, next ?? nameAfter(name), present === 'none' ? [types.NXNAME] : present, ttlS),
+      )
     },
     get counts() {
       return { signed, kept: cache.size }

@@ -16,6 +16,8 @@ export interface Denial {
    * sets CO (RFC 9824 §3.1, §5.1).
    */
   readonly compact?: boolean
+  /** Whether each missing name costs a signature. */
+  readonly isOnline?: boolean
   /**
    * Proves that `name` exists without `type`, also for the DS of a delegation (RFC 4035 §3.1.4, RFC 5155 §7.2.7).
    * Chains that were signed in advance do not need `type`.

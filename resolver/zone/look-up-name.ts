@@ -2,8 +2,7 @@
 //
 // A look-up finds the closest zone, then the node, then the type; the first step that applies decides. An alias
 // restarts the look-up with another name, within the zone and a limited number of times. With DO, the result includes
-// signatures and the proofs of RFC 4035 §3.1 and RFC 5155 §7.2, all from a zone that was signed before. Messages are
-// built elsewhere.
+// signatures and the proofs of RFC 4035 §3.1 and RFC 5155 §7.2. Messages are built elsewhere.
 
 import { assert } from '../../base/fault.ts'
 import { classes, rcodes, types } from '../wire/codes.ts'
@@ -59,6 +58,8 @@ const notReady: ZoneResult = {
 
 /** Aliases followed per lookup. The client can continue from the last name of the answer. */
 const aliasesMax = 8
+
+type Absence = Extract<ZoneResult, { soa: ResourceRecord }>
 
 /** The look-up continues at the target. */
 interface Alias {
@@ -244,10 +245,21 @@ class Lookup {
 
   /** Step 3c: neither the node nor a wildcard exists (RFC 2308 §2.1). */
   #nxdomain(name: Name, encloser: Name): ZoneResult {
-    return this.#absence('nxdomain', this.secure ? this.zone.denial!.nxdomain(name, encloser) : [])
+    const { zone, secure } = this
+    const absence = (): Absence =>
+      this.#absence('nxdomain', secure ? zone.denial!.nxdomain(name, encloser) : [])
+    if (!secure || zone.denial!.isOnline !== true) return absence()
+    return {
+      ...this.#absence('nxdomain', []),
+      compact: zone.denial!.compact === true,
+      // Signed only when the answer is sent, so that a query over the rate limit costs no signature.
+      get proof() {
+        return absence().proof!
+      },
+    }
   }
 
-  #absence(kind: 'nodata' | 'nxdomain', sets: readonly Rrset[]): ZoneResult {
+  #absence(kind: 'nodata' | 'nxdomain', sets: readonly Rrset[]): Absence {
     const { zone, apex, secure, aliases } = this
     const set = zone.soa(apex)
     const soa = soaRecord(set, apex)
@@ -255,8 +267,6 @@ class Lookup {
     const proof: ResourceRecord[] = []
     pushSignatures(proof, set, apex)
     pushProofs(proof, distinct(...this.proofs, ...sets))
-    if (kind === 'nxdomain' && zone.denial!.compact === true)
-      return { kind, soa, aliases, proof, compact: true }
     return { kind, soa, aliases, proof }
   }
 

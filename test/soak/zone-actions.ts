@@ -21,7 +21,7 @@ const zonesMax = 5
 const queriesAtOnce = 5
 /** Nothing else asks for this type. */
 const countedType = 'SSHFP'
-const delegationTypes = 'NS DS'
+const delegationTypes = 'DS'
 
 export const zoneActions: Steps = {
   'add a zone': { weight: 2, run: soak => addZone(soak, `${soak.unique('zone')}.${parentZone}`) },
@@ -233,31 +233,17 @@ function changeZone<T>(
   return cut.change(value === absent ? absent : delegationTypes, () => content.change(value, command))
 }
 
-/**
- * The child answers a query for its NS records. The parent's appear in its NSEC record for the child, which proves that
- * the next name does not exist.
- */
+/** The child answers all queries for its name except that for DS, so only this one shows what the parent has. */
 async function readDelegation(address: string, child: string): Promise<string> {
-  const nextName = child.replace('.', '-.')
-  const { stdout } = await dig(
-    address,
-    53,
-    '+dnssec',
-    '+nosplit',
-    nextName,
-    'A',
-    child,
-    'DS',
-    child,
-    'DNSKEY',
-  )
+  const { stdout } = await dig(address, 53, '+dnssec', '+nosplit', child, 'DS', child, 'DNSKEY')
   const dataOf = (type: string) =>
     new RegExp(`^${child}\\.\\s+\\d+\\s+IN\\s+${type}\\s+(.*)`, 'm').exec(stdout)?.[1]
-  if (stdout.match(/status: (NOERROR|NXDOMAIN|REFUSED)/g)?.length !== 3)
+  if (stdout.match(/status: (NOERROR|NXDOMAIN|REFUSED)/g)?.length !== 2)
     throw new Error(`no answer for ${child}`)
   const wanted = dsTexts(parseName(child), stdout.match(/(?<=\sDNSKEY\s+)257 \d+ \d+ \S+/g) ?? [])
   if (dataOf('DS') !== wanted[0]?.toUpperCase())
     return `the DS record ${dataOf('DS')} in place of ${wanted[0]}`
+  if (wanted[0] !== undefined) return delegationTypes
   return dataOf('NSEC')?.replace(/^\S+ | RRSIG NSEC$/g, '') ?? absent
 }
 
