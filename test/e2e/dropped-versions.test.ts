@@ -18,7 +18,7 @@ import { startTeamNetwork } from './team-network.ts'
 
 const pageOf = (name: string): string => `the page of ${name}\n`.repeat(100)
 const blockOf = (name: string): string => formatCid(cidOf(rawCodec, utf8(pageOf(name))))
-/** Five times this size exceeds what a name may pin in an open network. */
+/** Five times this size exceeds three sites of the largest size. */
 const film = randomBytes(900_000)
 const spared = ['offline', 'republished', 'unguarded', 'kept', 'live', 'preview']
 

@@ -265,8 +265,8 @@ describe('the library', () => {
       const database = { name: 'main', migrations: { table: 'applied', files }, migratesLive: true }
       await writeWhole(at('ledger/_functions.json'), JSON.stringify({ databases: { DB: database } }))
     }
-    const visit = async (host = `${name}.${team.suffix}`) =>
-      `${(await fetchSite(team.edges[0]!, host, '/')).body}`
+    const visit = async (host = `${name}.${team.suffix}`, path = '/') =>
+      `${(await fetchSite(team.edges[0]!, host, path)).body}`
     const stored = async () =>
       (await inxt.queryDatabase({ ...request, database: 'main', sql: 'SELECT a FROM t' })).rows[0]![0]
     await writeWhole(
@@ -283,7 +283,10 @@ describe('the library', () => {
     const restoredAtS = Math.floor(Date.now() / 1000)
     assert.equal(await visit(), '2')
     await inxt.rollback(request)
-    assert.equal(await visit(new URL(bad.versionUrls[0]!).hostname), '2')
+    const { hostname } = new URL(bad.versionUrls[0]!)
+    const { search } = new URL((await inxt.listVersions(request)).versions[1]!.url!)
+    assert.match(await visit(hostname), /needs a link/)
+    assert.equal(await visit(hostname, `/${search}`), '2')
     await inxt.rollback({ ...request, version: bad.root })
     assert.equal(await visit(), '2')
     const refusal = { code: 'publish/broken', message: /has undone the migrations 3\.sql/ }

@@ -60,7 +60,7 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.match(await publish('two', '--verbose'), /live on 2 edges, with 2 signed receipts\n +CID +baf/)
   })
 
-  test('a late undo asks before it passes over a later version, and says how to drop the bad one', async () => {
+  test('a late undo asks before it passes over a later version, which then needs a link', async () => {
     await publish('good')
     const undo = /Undo +inxt (.*)/.exec(await publish('mistake'))![1]!
     await publish('fix')
@@ -69,12 +69,15 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.match((await run(undo, 'n')).stdout, /Undo that change too\?/)
     assert.match((await run('unpublish shop --if-live none')).stderr, /ada has changed shop since/)
     assert.deepEqual([scripted.code, await page()], [1, 'fix'])
-    const output = await succeed(undo, 'y')
+    await succeed(undo, 'y')
     assert.equal(await page(), 'good')
     assert.match(await succeed(undo), /live already/)
-    const replaced = new URL(/still online at (\S+)/.exec(output)![1]!).hostname
-    assert.equal(`${(await fetchSite(network.edges[0]!, replaced, '/')).body}`, 'fix')
-    await succeed(/earlier versions: inxt (.*)/.exec(output)![1]!)
+    const { hostname: replaced, search } = new URL(
+      /\n +1 .* (http\S+)/.exec(await succeed('history shop'))![1]!,
+    )
+    assert.equal((await fetchSite(network.edges[0]!, replaced, '/')).status, 403)
+    assert.equal(`${(await fetchSite(network.edges[0]!, replaced, `/${search}`)).body}`, 'fix')
+    await publish('good', '--drop-earlier')
     for (const edge of network.edges) assert.equal((await fetchSite(edge, replaced, '/')).status, 404)
   })
 
@@ -182,7 +185,8 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     })
     await assert.rejects(late, { code: 'publish/conflict' })
     await publish('next')
-    assert.equal(`${(await fetchSite(edge, theirs, '/')).body}`, 'theirs')
+    const { search } = new URL(JSON.parse(await succeed('history shop --json'))[1].url)
+    assert.equal(`${(await fetchSite(edge, theirs, `/${search}`)).body}`, 'theirs')
     assert.equal((await fetchSite(edge, dropped, '/')).status, 404)
   })
 

@@ -6,6 +6,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { withSettings } from '../../config/edit-settings.ts'
+import { withoutLinkToken } from '../../edge/sites/version-hosts.ts'
 import { resumePrivateEdge } from '../harness/launcher.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { outputOf, projectRoot } from '../harness/processes.ts'
@@ -16,6 +17,11 @@ import { startCommandProcess } from './command-process.ts'
 
 /** Sentences for people, which may be reworded. */
 const wording = /\.what$/
+/** The address of an earlier version has gained the token that opens it. */
+const withoutTokens = (output: unknown): unknown =>
+  JSON.parse(JSON.stringify(output), (key, value) =>
+    key === 'url' && value ? withoutLinkToken(value) : value,
+  )
 const clockFile = pathToFileURL(join(projectRoot, 'test', 'releases', 'shifted-clock.mjs'))
 
 /** Whether a recorded command reads the key-value store, whose snapshot only Redis or Valkey can load. */
@@ -62,7 +68,7 @@ export async function openReleasedNetwork(
     // In reverse, because a query of a database adds to the history of the network.
     for (const [line, output] of Object.entries(recorded('outputs.json')).reverse()) {
       const mustEqual = (path: string) => !sample.stateCommands.includes(line) && !wording.test(path)
-      if (isWanted(line)) lost.push(...lostIn(output, await run('ada', line), mustEqual, line))
+      if (isWanted(line)) lost.push(...lostIn(output, withoutTokens(await run('ada', line)), mustEqual, line))
     }
     return lost
   }

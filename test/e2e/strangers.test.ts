@@ -4,12 +4,13 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { globSync } from 'node:fs'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge, requestEdge } from '../../base/io/edge-client.ts'
+import { writeWhole } from '../../base/io/file.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { proofField, proofText } from '../../base/io/key-proofs.ts'
 import { silentLog } from '../../base/io/log.ts'
@@ -25,7 +26,7 @@ import { contenthashOf } from '../../client/publish/point-name.ts'
 import type { Preview } from '../../client/publish/preview.ts'
 import { withLinkTokens } from '../../client/publish/preview-links.ts'
 import type { Publication } from '../../client/publish/publish.ts'
-import type { SitePreview } from '../../client/publish/version-history.ts'
+import type { DescribedVersion, SitePreview } from '../../client/publish/version-history.ts'
 import { edgeSettings } from '../../client/server/edge-settings.ts'
 import { blockOf } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
@@ -78,6 +79,13 @@ const folders = {
     'inner/a.html': `inner ${marker}`,
     _redirects: '/go/* /inner/:splat 200\n',
   },
+  ruled: {
+    'index.html': 'beside rules',
+    // Edges refuse this port, so nothing connects to it.
+    _redirects: `/api/* http://127.0.0.1:1/${marker}/:splat 200\n`,
+    _headers: `/absent\n  X-Key: ${marker}\n`,
+    '_smoke-test': `/\n# ${marker}\n`,
+  },
   hosted: { '_app.json': '{}', 'images/layer': `layer ${marker}`, _redirects: '/* app:hosted 200!\n' },
   readable: {
     '_functions.json': '{}',
@@ -96,6 +104,10 @@ const paths = [
   'images/layer',
   'inner/a',
   'functions/inner/_middleware.js',
+  'api/a',
+  '_redirects',
+  '_headers',
+  '_smoke-test',
 ]
 const cidOf = (text: string): string => formatCid(blockOf(rawCodec, Buffer.from(text)).cid)
 const markedBlocks = Object.values(folders)
@@ -158,6 +170,7 @@ describe('an unauthenticated client at a private network', () => {
     await publish('open')
     closed = await publish('closed')
     await publish('sealed')
+    await publish('ruled')
     await publish('hosted')
     await publish('readable', ' --public-code')
     await network.json('ada', 'secret import users closed')
@@ -273,10 +286,9 @@ describe('an unauthenticated client at a private network', () => {
   test('the gateway sends public versions, and no block, CAR or listing of the others', async () => {
     for (const edge of network.edges) {
       assert.match((await ask(edge, `/ipfs/${roots['open']}?format=car`)).text, /for everybody/)
-      const sealed = await ask(edge, `/ipfs/${roots['sealed']}?format=car`)
-      assert.deepEqual([sealed.status, sealed.text.includes(marker)], [200, false])
-      const hidden = [roots['hosted'], roots['closed'], roots['readable'], roots['draft'], ...markedBlocks]
-      for (const target of [...hidden, `${roots['closed']}/plan.html`, cidOf('a guess')])
+      const hidden = Object.values(roots).filter(root => root !== roots['open'])
+      const files = [`${roots['closed']}/plan.html`, `${roots['ruled']}/_redirects`]
+      for (const target of [...hidden, ...files, ...markedBlocks, cidOf('a guess')])
         for (const format of ['raw', 'car']) {
           const headers = { 'inxt-root': roots['open']! }
           assert.equal((await ask(edge, `/ipfs/${target}?format=${format}`, { headers })).status, 403, target)
@@ -304,6 +316,48 @@ describe('an unauthenticated client at a private network', () => {
       assert.equal((await visit(url)).status, 401, url)
     }
     assert.equal((await visit(`http://${roots['open']}.ipfs.${network.suffix}/`)).text, 'for everybody')
+    assert.equal((await visit(`http://${roots['ruled']}.ipfs.${network.suffix}/`)).text, 'beside rules')
+  })
+
+  test('an earlier version and its functions open only with its link, and its hashed files stay', async () => {
+    const write = async (files: Record<string, string>): Promise<void> => {
+      await rm(join(network.folder, 'fixed'), { recursive: true, force: true })
+      for (const [path, text] of Object.entries(files))
+        await writeWhole(join(network.folder, 'fixed', path), text)
+    }
+    const [removed, script] = [`removed ${marker}`, 'assets/app-3f9a1c7e.js']
+    await write({
+      'index.html': 'first',
+      'removed.txt': removed,
+      [script]: 'old script',
+      '_functions.json': '{}',
+      'functions/hole.js': `export const onRequest = () => new Response('hole ${marker}')`,
+    })
+    const guest = await network.json<Preview>('ada', 'publish fixed fixed --preview')
+    await network.json('ada', `promote fixed ${guest.cid}`)
+    await write({ 'index.html': 'second' })
+    await network.json('ada', 'publish fixed fixed --yes --weaken-protection')
+    const [live, earlier] = await network.json<DescribedVersion[]>('ada', 'history fixed')
+    const { origin, search } = new URL(earlier!.url!)
+    const site = `http://fixed.${network.suffix}`
+    for (const edge of network.edges) {
+      const textAt = async (url: string) => (await visit(url, {}, edge)).text
+      assert.equal(await textAt(live!.url!), 'second')
+      assert.equal(await textAt(`${site}/${script}`), 'old script')
+      assert.equal(await textAt(`${origin}/hole${search}`), `hole ${marker}`)
+      assert.equal((await visit(`${origin}/hole${new URL(guest.url).search}`, {}, edge)).status, 403)
+      for (const start of [site, origin, `http://${guest.cid}.ipfs.${network.suffix}`])
+        for (const path of ['hole', 'removed.txt'])
+          assert.ok(!(await textAt(`${start}/${path}`)).includes(marker), `${start}/${path}`)
+      for (const target of [guest.cid, `${guest.cid}/removed.txt`, cidOf(removed)])
+        for (const format of ['raw', 'car'])
+          assert.equal((await ask(edge, `/ipfs/${target}?format=${format}`)).status, 403, target)
+    }
+    await network.json('ada', 'preview-link fixed --revoke')
+    assert.equal((await visit(earlier!.url!)).status, 403)
+    await network.json('ada', 'rollback fixed')
+    assert.equal((await visit(`${site}/hole`)).text, `hole ${marker}`)
+    await network.json('ada', 'unpublish fixed --yes')
   })
 
   test('commands and the dashboard show versions to a member, and not to an unauthenticated client', async () => {
@@ -344,6 +398,7 @@ describe('an unauthenticated client at a private network', () => {
     )
     const read = (site: string, path = '/') => answerOf(handler, `${site}.${network.suffix}`, path)
     assert.equal((await read('open')).text, 'for everybody')
+    assert.equal((await read('ruled')).text, 'beside rules')
     assert.equal((await read('closed')).text, 'start page')
     assert.equal((await read('closed', '/go/')).status, 401)
   })

@@ -51,7 +51,7 @@ export const actions: Steps = {
     const read = async (address: string): Promise<string> => {
       const load = (path: string) => soak.browser.load(address, hostname, path)
       const found = await readVersion('files', path => load(path + search))
-      // A version that has been live is public.
+      // The live version is public.
       if (site.live.everPossible.has(version)) return found
       const byCid = (path: string) => soak.browser.load(address, `${json.cid}.ipfs.${suffix}`, path)
       for (const page of await Promise.all([load('/'), byCid('/'), load(`/ipfs/${json.cid}/`)]))

@@ -3,11 +3,10 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HomeEdge } from '../../client/key-value/site-values.ts'
-import { versionHost } from '../../client/publish/version-notes.ts'
 import type { RestorePoint } from '../../services/key-value/api/database-operations.ts'
 import { goLive, publish, writeRow } from './actions.ts'
+import { linkTo } from './hidden-content.ts'
 import { Fact, Violation } from './model.ts'
-import { suffix } from './network.ts'
 import { requireServed } from './served.ts'
 import { impossible, type Soak, type Step, type Steps } from './soak.ts'
 import type { Site } from './team.ts'
@@ -93,10 +92,10 @@ export const undoMigration: Step = {
     const row = soak.team.state(site, 'row', 'a')
     await requireServed(soak.network.edges, [row])
     await soak.insist(() => goLive(soak, site, good.version, `rollback ${site.name} ${good.root}`))
-    const host = versionHost(bad.root, site.name, suffix)!
+    const { hostname: host, search } = await linkTo(soak, site.name, bad.root)
     const visited = new Fact(
       `the row a at ${host}`,
-      async address => `${(await soak.browser.load(address, host, '/state?row=a')).body}`,
+      async address => `${(await soak.browser.load(address, host, `/state?row=a&${search.slice(1)}`)).body}`,
     )
     visited.possible = row.possible
     await requireServed(soak.network.edges, [visited])

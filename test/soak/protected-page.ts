@@ -17,6 +17,24 @@ const password = 'staff:sesame'
 const path = `/${staffPage.file}`
 const pauseMs = 500
 
+/** Calls `ask` for each running edge twice a second, unless its last call is still waiting. */
+export async function keepAsking(
+  { network }: Soak,
+  signal: AbortSignal,
+  ask: (edge: Host, round: number) => Promise<void>,
+): Promise<void> {
+  const busy = new Set<Host>()
+  const failure = Promise.withResolvers<void>()
+  for (let round = 0; !signal.aborted; round++) {
+    for (const edge of network.edges) {
+      if (!edge.isOn || busy.has(edge)) continue
+      busy.add(edge)
+      ask(edge, round).then(() => busy.delete(edge), failure.reject)
+    }
+    await Promise.race([delay(pauseMs, signal), failure.promise])
+  }
+}
+
 export class ProtectedPage {
   refusals = 0
   readonly #soak: Soak
@@ -44,17 +62,10 @@ export class ProtectedPage {
     return requireServed(network.edges, [fact])
   }
 
-  async watch(signal: AbortSignal): Promise<void> {
-    const busy = new Set<Host>()
-    const failure = Promise.withResolvers<void>()
-    for (let round = 0; !signal.aborted; round++) {
-      for (const edge of this.#soak.network.edges) {
-        if (this.#site === undefined || !edge.isOn || busy.has(edge)) continue
-        busy.add(edge)
-        this.#ask(edge, this.#site, round).then(() => busy.delete(edge), failure.reject)
-      }
-      await Promise.race([delay(pauseMs, signal), failure.promise])
-    }
+  watch(signal: AbortSignal): Promise<void> {
+    return keepAsking(this.#soak, signal, async (edge, round) => {
+      if (this.#site !== undefined) await this.#ask(edge, this.#site, round)
+    })
   }
 
   async #ask(edge: Host, site: Site, round: number): Promise<void> {

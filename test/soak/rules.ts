@@ -41,4 +41,5 @@ export const soakRules: RuleTexts = {
   38: 'While edges delete unreferenced blocks, no kept version, preview or object loses one.',
   39: 'A small edge that is filled to its limits starts again, can be backed up, and serves all that it has.',
   40: 'After changed settings, an unpublish and a deletion, a site can return to each version in its history.',
+  41: 'No address gives a stranger an earlier version, a function of one, a rule file or a protected file.',
 }

@@ -11,6 +11,7 @@ import { databaseActions } from './database-actions.ts'
 import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
 import { fillLimits } from './full-limits.ts'
+import { HiddenContent } from './hidden-content.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
@@ -138,21 +139,24 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
     report,
   })
   const page = new ProtectedPage(soak)
+  const hidden = new HiddenContent(soak)
   const over = new AbortController()
   stack.defer(() => over.abort())
   await Promise.race([
     soak.reader.run(seededRandom(seed), over.signal),
     soak.endedKeys.run(over.signal),
     page.watch(over.signal),
+    hidden.watch(over.signal),
     ...(panel ? [panel.watch(soak, over.signal)] : []),
-    live(soak, page, { targets, panel, partner }, options),
+    live(soak, page, hidden, { targets, panel, partner }, options),
   ])
-  return [summary(soak, page), ...(panel ? [panel.summary] : [])].join('\n')
+  return [summary(soak, page), hidden.summary, ...(panel ? [panel.summary] : [])].join('\n')
 }
 
 async function live(
   soak: Soak,
   page: ProtectedPage,
+  hidden: HiddenContent,
   { targets, panel, partner }: OptionalParts,
   { servers, spanMs, names = 0, sites = 0, hasRestores, awaitsDeletion, triesEach, isSmall }: SoakOptions,
 ): Promise<void> {
@@ -173,6 +177,7 @@ async function live(
   // The creator of all sites, domains, keys and rules leaves first.
   await invite(soak, { role: 'administrator', sites: 'all' })
   await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
+  await hidden.publish()
   const requireOfflineVersions = awaitsDeletion ? await takeVersionsOffline(soak) : undefined
   for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)
   await soak.check('some')

@@ -64,6 +64,16 @@ test('the other edge sees the scheme, the body and the visitor, if the site admi
   assert.match(await text((await second.request(visit('https')))!.body), /^true 127\.0\.0\./)
 })
 
+test('on an open network, only an edge that the site admits can vouch for a link', async () => {
+  await using edges = new TestEdges()
+  const [admitted, other, runner] = [await edges.add(), await edges.add(), await edges.add()]
+  serve(runner, [admitted], ({ isFromTeam }) => bytesResponse(200, [], utf8(`${isFromTeam}`)))
+  using first = forwarder(admitted, runner)
+  using second = forwarder(other, runner)
+  assert.equal(await text((await first.request(visit('https')))!.body), 'true')
+  assert.equal(await text((await second.request(visit('https')))!.body), 'false')
+})
+
 test('a request that offers an upgrade keeps its body', async () => {
   await using edges = new TestEdges()
   const [from, to] = [await edges.add(), await edges.add()]
