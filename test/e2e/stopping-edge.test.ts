@@ -48,6 +48,13 @@ export default { async fetch(request, env) {
 const options = { buckets: { FILES: 'files' } }
 const sizes = { object: 600_000, upload: 600_000, value: 2_000_000, cache: 1000 }
 
+async function ask(edge: NetworkEdge, method: string, path: string, body?: string, host = 'shop.inxt') {
+  const { address, httpPort: port } = edge
+  const page = await loadPage({ address, port, host, path, method, body, localAddress: '127.0.0.9' })
+  assert.equal(page.status, 200, `${method} ${path} at ${address}: ${page.body.subarray(0, 300)}`)
+  return `${page.body}`
+}
+
 describe('an edge that stops', { skip: toolsMissing('bwrap') }, () => {
   const stack = new AsyncDisposableStack()
   let others: readonly NetworkEdge[]
@@ -60,13 +67,6 @@ describe('an edge that stops', { skip: toolsMissing('bwrap') }, () => {
     url === '/held' ? held.push(response) : response.end(`${headers['cdn-loop']}`),
   )
   let heldPage: Promise<string>
-
-  async function ask(edge: NetworkEdge, method: string, path: string, body?: string, host = 'shop.inxt') {
-    const { address, httpPort: port } = edge
-    const page = await loadPage({ address, port, host, path, method, body, localAddress: '127.0.0.9' })
-    assert.equal(page.status, 200, `${method} ${path} at ${address}: ${page.body.subarray(0, 300)}`)
-    return `${page.body}`
-  }
 
   before(async () => {
     const place = stack.use(await reservePlace(3))
@@ -178,4 +178,41 @@ describe('an edge that stops', { skip: toolsMissing('bwrap') }, () => {
     await ask(leaver, 'PUT', '/object/keyed', 'sent', 'keyed.inxt')
     assert.equal(await ask(leaver, 'GET', '/object/keyed', undefined, 'keyed.inxt'), 'sent')
   })
+})
+
+test('of two edges, both write objects while one stops, and none is confirmed once it is down', {
+  skip: toolsMissing('bwrap'),
+}, async () => {
+  await using place = await reservePlace(2)
+  await using devnet = await startDevnet(place)
+  const [healthy, leaver] = devnet.edges as [NetworkEdge, NetworkEdge]
+  await using running = EdgeProcess.adopt(devnet.folder, leaver)
+  await running.stop()
+  await running.start(['edge.shutdownDelayMs=600000'])
+  await allServe(await devnet.network())
+  const folder = join(place.folder, 'shop')
+  await writeFiles(folder, { '_worker.js': worker, '_functions.json': options })
+  await publish(devnet.folder, folder, 'shop')
+  for (const edge of devnet.edges) await ask(edge, 'PUT', '/object/earlier', 'earlier')
+
+  const paths = Array.from({ length: 50 }, (_, i) => `/${i % 10 === 0 ? 'upload' : 'object'}/${i}`)
+  const gone = running.stop()
+  try {
+    await until('the other edge knows that it has left', 60_000, async () => {
+      return !(await edgeView(healthy)).aliveAddresses.includes(leaver.address) || undefined
+    })
+    for (const path of paths) await ask(healthy, 'PUT', path, path)
+    await ask(leaver, 'PUT', '/object/own', 'own')
+    assert.equal(await ask(healthy, 'GET', '/object/own'), 'own')
+  } finally {
+    process.kill(running.pid!, 'SIGTERM')
+    await gone
+  }
+  await assert.rejects(ask(healthy, 'PUT', '/object/alone', 'alone'), /PUT \/object\/alone at/)
+
+  await running.start()
+  await allServe(await devnet.network())
+  await until('the bucket answers', 60_000, () => ask(leaver, 'GET', '/object/own').catch(() => undefined))
+  for (const path of paths) assert.equal(await ask(leaver, 'GET', path), path)
+  assert.equal(await ask(leaver, 'GET', '/object/alone'), 'none')
 })

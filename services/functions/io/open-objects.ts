@@ -59,6 +59,11 @@ export async function openObjects(
       replicasMax: Math.max(2, settings['content.replicas']),
       ranked: () => edgesOf(space).live.filter(peer => peers.storesValuesOf(peer, label)),
       live: () => edgesOf(space).live,
+      absent() {
+        const { admitted, live } = edgesOf(space)
+        const absent = [...new Set(admitted).difference(new Set(live))]
+        return absent.filter(peer => peers.storesValuesOf(peer, label)).slice(0, sourcesMax)
+      },
       sources() {
         const { live } = edgesOf(space)
         if (live.length >= sourcesMax) return live.slice(0, sourcesMax)

@@ -41,6 +41,7 @@ async function openNetwork(names: string) {
   const edges = new Map<string, Awaited<ReturnType<typeof start>>>()
   const ranked = (): string[] => [...state.live].sort()
   const reach = (peer: string) => edges.get(peer)!
+  const down = new Set<string>()
   async function start(
     self: string,
     disk = { store: createMemoryStore({ bytesMax: 2 ** 24 }), roots: [] as readonly string[] },
@@ -61,7 +62,11 @@ async function openNetwork(names: string) {
       secretBytes: randomBytes,
       edges: {
         ...{ self, replicasMax: 3, ranked, live: ranked, sources: ranked, copies: () => 2 },
-        ask: (peer, request) => reach(peer).copies.answer(request, self),
+        absent: () => [...edges.keys()].filter(peer => !state.live.has(peer)),
+        ask: (peer, request) =>
+          down.has(peer)
+            ? Promise.reject(new Fault('net/unreachable', 'no connection'))
+            : reach(peer).copies.answer(request, self),
         download: async (peer, cid): Promise<Uint8Array> =>
           (await reach(peer).disk.store.get(cid)) ?? Promise.reject(new Fault('content/missing', 'no block')),
       },
@@ -75,6 +80,7 @@ async function openNetwork(names: string) {
   for (const name of names) await join(name)
   return {
     state,
+    down,
     join,
     at: reach,
     holders: (): string =>
@@ -124,6 +130,30 @@ test('an edge that has left gossip stores objects, also while another edge write
   network.state.live.delete('c')
   await Promise.all([...'ca'].map(name => network.at(name).bucket.put(name, contentOf(name), {})))
   for (const key of 'ca') assert.deepEqual(await network.read('b', key), Buffer.alloc(300 * kib, key))
+})
+
+test('of two edges, one that stops takes copies, and one that is down lets no write succeed', async () => {
+  await using network = await openNetwork('ab')
+  network.state.live.delete('b')
+  await network.at('a').bucket.put('k', contentOf('k'), {})
+  network.down.add('b')
+  await assert.rejects(
+    network.at('a').bucket.put('later', contentOf('x'), {}),
+    /no second edge.*do not answer/,
+  )
+  assert.equal(await network.at('a').bucket.head('later'), undefined)
+  await network.pass(30)
+  assert.equal(network.holders(), 'a')
+  network.state.live.delete('a')
+  assert.deepEqual(await network.read('b', 'k'), Buffer.alloc(300 * kib, 'k'))
+})
+
+test('the limit of metadata counts bytes', async () => {
+  await using network = await openNetwork('ab')
+  const put = (v: string) =>
+    network.at('a').bucket.put('k', contentOf('k'), { customFields: [{ k: 'a', v }] })
+  await put('x'.repeat(8191))
+  await assert.rejects(put('漢'.repeat(5000)), /at most 8192 bytes/)
 })
 
 test('one copy confirms nothing', async () => {

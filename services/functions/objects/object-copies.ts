@@ -42,6 +42,8 @@ export interface SiteEdges {
   ranked(): readonly string[]
   /** Returns the live edges of the site, also those that take no more data. */
   live(): readonly string[]
+  /** Returns the edges of the site that gossip does not list. One that is stopping still answers. */
+  absent(): readonly string[]
   /** Returns the edges that may have a block, the likely ones first. */
   sources(): readonly string[]
   /** Returns how many edges must have a part before it is confirmed. */
@@ -254,7 +256,10 @@ export class ObjectCopies implements ObjectSpace {
     this.#wantedAt = Math.min(this.#wantedAt, this.now() + restMs)
   }
 
-  /** Asks all other replicas, and waits for the first copy. If they fail, further edges are asked. */
+  /**
+   * Asks all other replicas, and waits for the first copy. If they fail, further edges are asked, and
+   * last those that may be stopping.
+   */
   async #copy(root: string, size: number): Promise<void> {
     const { edges, bytesMax } = this.#options
     if (edges.copies() < 2) return
@@ -273,13 +278,14 @@ export class ObjectCopies implements ObjectSpace {
     let why = isAlone
       ? 'the other edges do not answer'
       : 'the other edges are offline or cannot write to their disks'
-    for (const group of [this.#replicasNow(), ...spares.map(peer => [peer])]) {
+    const absent = edges.absent()
+    for (const group of [this.#replicasNow(), ...spares.map(peer => [peer]), absent]) {
       try {
         return await Promise.any(group.filter(peer => peer !== edges.self).map(copyTo))
       } catch (all) {
         for (const error of (all as AggregateError).errors) {
           if (!isFault(error) || error instanceof QuotaFault) throw error
-          why = error.message
+          if (group !== absent) why = error.message
         }
       }
     }
