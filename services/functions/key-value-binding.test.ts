@@ -60,3 +60,35 @@ test('a bulk read returns a stored JSON null without its metadata, and other emp
     0: { value: 0, metadata: 1 },
   })
 })
+
+test('arguments that Cloudflare refuses get status 400 and change nothing, and its limits are accepted', async t => {
+  const expiries: (number | undefined)[] = []
+  const keys = {
+    get: async () => ({ value: utf8('1') }),
+    list: async () => ({ keys: [] }),
+    put: async (...[, , options]: Parameters<KeyValues['put']>) => void expiries.push(options.expiresAt),
+  } as unknown as KeyValues
+  const binding = keyValueBinding(keys, () => 1_000_500)
+  const statusOf = async (line: string): Promise<number> => {
+    const [method = '', url = '', text = ''] = line.split(' ')
+    return (await binding({ method, url, fields: [], body: chunksOf(utf8(text)), signal: t.signal })).status
+  }
+  for (const line of [
+    ...[-30, 0, 59, 'x'].map(seconds => `PUT /a?expiration_ttl=${seconds}&expiration=5000`),
+    ...[-1, 0, 60, 1059].map(seconds => `PUT /a?expiration=${seconds}`),
+    ...[0, 29].map(seconds => `GET /a?cache_ttl=${seconds}`),
+    ...[-1, 0, 1001].map(count => `GET /?key_count_limit=${count}`),
+    ...['[]', '[""]', '["a",".."]', '["a"],"cacheTtl":29'].map(rest => `POST /bulk/get {"keys":${rest}}`),
+  ])
+    assert.equal(await statusOf(line), 400, line)
+  for (const line of [
+    'PUT /a',
+    'PUT /a?expiration_ttl=60&expiration=1',
+    'PUT /a?expiration=1060',
+    'GET /a?cache_ttl=30',
+    'GET /?key_count_limit=1000',
+    'POST /bulk/get {"keys":["..."],"cacheTtl":"30"}',
+  ])
+    assert.equal(await statusOf(line), 200, line)
+  assert.deepEqual(expiries, [undefined, 1_060_500, 1_060_000])
+})

@@ -15,6 +15,14 @@ const metadataBytesMax = 1024
 /** A list returns at most `listMax` keys, and a bulk read takes at most `bulkMax`. */
 const listMax = 1000
 const bulkMax = 100
+/** Cloudflare's minimums for the lifetime of a value, and for `cacheTtl`. */
+const lifetimeSMin = 60
+const cacheSMin = 30
+const statusOfFault: Record<string, number> = {
+  'input/invalid': 400,
+  'bytes/too-large': 413,
+  'store/full': 507,
+}
 /** Large values that one binding holds in the edge's memory, and those that may wait for that. */
 const largeWrites = { takenMax: 4, waitingMax: 64 }
 const metadataField = 'CF-KV-Metadata'
@@ -40,8 +48,7 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
     } catch (error) {
       if (error instanceof SyntaxError) return refusal(400, 'a value is not valid JSON')
       if (!isFault(error)) throw error
-      const status = error.code === 'bytes/too-large' ? 413 : error.code === 'store/full' ? 507 : 503
-      return refusal(status, exceptionText(error))
+      return refusal(statusOfFault[error.code] ?? 503, exceptionText(error))
     }
   }
 }
@@ -57,9 +64,24 @@ const keyTooLong = (): BindingResponse => refusal(414, `a key can have at most $
 /** Metadata is stored as its header field arrives, with one character for each byte of UTF-8. */
 const metadataText = (stored: string): string => Buffer.from(stored, 'latin1').toString()
 
+/** Returns the milliseconds of an option in seconds, if it is given. Fault input/invalid. */
+function optionMs(name: string, given: unknown, secondsMin: number): number | undefined {
+  if (given === undefined || given === null) return undefined
+  const seconds = Number(given)
+  if (seconds >= secondsMin) return 1000 * seconds
+  throw new Fault('input/invalid', `${name} must be at least ${secondsMin}, not ${seconds}`)
+}
+
 /** A function that passes `cacheTtl` accepts an old value. */
-const cacheMsOf = (cacheTtl: unknown): number | undefined =>
-  cacheTtl === undefined || cacheTtl === null ? undefined : 1000 * Number(cacheTtl) || 0
+const cacheMsOf = (cacheTtl: unknown): number | undefined => optionMs('cacheTtl', cacheTtl, cacheSMin)
+
+/** As at Cloudflare, `expirationTtl` overrides `expiration`. */
+function expiryOf(query: URLSearchParams, now: number): number | undefined {
+  const lifetimeMs = optionMs('expirationTtl', query.get('expiration_ttl'), lifetimeSMin)
+  if (lifetimeMs !== undefined) return now + lifetimeMs
+  const earliestS = Math.floor(now / 1000) + lifetimeSMin
+  return optionMs(`expiration (${lifetimeSMin} s from now or later)`, query.get('expiration'), earliestS)
+}
 
 async function get(keys: KeyValues, key: string, cacheMs: number | undefined): Promise<BindingResponse> {
   const found = await keys.get(key, cacheMs)
@@ -99,9 +121,7 @@ async function put(
   const metadata = fieldValue(request.fields, metadataField.toLowerCase())
   if ((metadata?.length ?? 0) > metadataBytesMax)
     return refusal(413, `the metadata of a key can have at most ${metadataBytesMax} bytes`)
-  const at = Number(query.get('expiration') ?? 0)
-  const inS = Number(query.get('expiration_ttl') ?? 0)
-  const expiresAt = inS > 0 ? now + 1000 * inS : at > 0 ? 1000 * at : undefined
+  const expiresAt = expiryOf(query, now)
   const bytesMax = keys.valueBytesMax ?? valueBytesMax
   const value = await collect(request.body, bytesMax).catch(error => {
     throw isFault(error, 'bytes/too-large')
@@ -113,7 +133,9 @@ async function put(
 }
 
 async function list(keys: KeyValues, query: URLSearchParams): Promise<BindingResponse> {
-  const countMax = Math.min(listMax, Number(query.get('key_count_limit') ?? listMax) || listMax)
+  const countMax = Number(query.get('key_count_limit') ?? listMax)
+  if (!(countMax >= 1 && countMax <= listMax))
+    return refusal(400, `limit must be from 1 to ${listMax}, not ${countMax}`)
   const cursor = Buffer.from(query.get('cursor') ?? '', 'base64url').toString()
   const prefix = query.get('prefix') ?? ''
   if (utf8(prefix).length > keyBytesMax) return keyTooLong()
@@ -137,8 +159,10 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
     withMetadata,
     cacheTtl,
   } = question as Record<string, unknown> & { keys?: string[] }
-  if (!Array.isArray(names) || names.length > bulkMax)
-    return refusal(400, `a bulk read takes at most ${bulkMax} keys`)
+  if (!Array.isArray(names) || names.length === 0 || names.length > bulkMax)
+    return refusal(400, `a bulk read takes 1 to ${bulkMax} keys`)
+  if (names.some(name => ['', '.', '..'].includes(name)))
+    return refusal(400, 'a key cannot be "", "." or ".."')
   if (names.some(name => utf8(`${name}`).length > keyBytesMax)) return keyTooLong()
   if (type && type !== 'text' && type !== 'json') return refusal(400, 'a bulk read returns "text" or "json"')
   let bytes = 0

@@ -28,6 +28,11 @@ const keys = [
 ]
 const texts = ['0123456789', '{"name":"Zoë"}', 'null', '5\r\nhello\r\n0\r\n\r\n', '漢'.repeat(3000)]
 const metadata = [undefined, undefined, { name: 'Zoë à 😀' }, [1], 0, 'é'.repeat(511), 'é'.repeat(512)]
+/** A valid `expirationTtl` would show the time of the run in lists. */
+const expiries = [
+  ...[2_140_000_000, 2_140_000_000, 1_700_000_000, 60, 0, -1].map(expiration => ({ expiration })),
+  ...[-30, 0, 59].map(expirationTtl => ({ expirationTtl })),
+]
 const [earlier, changed, later] = [2020, 2021, 2037].map(year => new Date(Date.UTC(year, 0)).toUTCString())
 const lifetimes = [
   ...['max-age=6000', 'public, max-age=6000', 'max-age=0, s-maxage=6000', 'max-age=6000, private=Set-Cookie'],
@@ -50,12 +55,14 @@ export function randomCalls(seed: number, count: number): object[] {
     const call = { namespace: pick(namespaces), method, key: pick(keys) }
     if (method === 'list') {
       const prefix = pick(['', '', 'S', 'S;', 'SESSIONS:', call.key])
-      return { ...call, options: { prefix, limit: pick([undefined, 1, 2, 5]) } }
+      return { ...call, options: { prefix, limit: pick([undefined, 1, 2, 5, 0, -1, 1000, 1001]) } }
     }
-    const options = { metadata: pick(metadata), ...sometimes({ expiration: 2_140_000_000 }) }
+    const options = { metadata: pick(metadata), ...sometimes(pick(expiries)) }
     if (method === 'put') return { ...call, text: pick(['', ...texts]), form: form(), options }
-    const bulk = method !== 'delete' && sometimes({ key: [pick(keys.slice(0, 11)), 'S:a', 'SESSIONS:a'] })
-    return { ...call, type: pick(['text', 'text', 'json', 'arrayBuffer', 'stream']), ...bulk }
+    const several = [pick(keys.slice(0, 13)), 'S:a', 'SESSIONS:a']
+    const bulk = method !== 'delete' && sometimes({ key: pick([[], several, several, several]) })
+    const type = pick(['text', 'text', 'json', 'arrayBuffer', 'stream'])
+    return { ...call, type: pick([type, { type, cacheTtl: pick([undefined, -1, 0, 29]) }]), ...bulk }
   }
 
   function cacheCall(): object {

@@ -302,7 +302,8 @@ function checkedKey(key: string): string {
 function checkedMetadata(key: string, { httpFields = {}, customFields = [] }: Metadata): Metadata {
   checkedKey(key)
   const texts = [customFields.flatMap(({ k, v }) => [k, v]), Object.values(httpFields)]
-  if (texts.every(list => list.join('').length <= metadataBytesMax)) return { httpFields, customFields }
+  if (texts.every(list => Buffer.byteLength(list.join('')) <= metadataBytesMax))
+    return { httpFields, customFields }
   throw new BucketFault(10012, `The metadata of an object can have at most ${metadataBytesMax} bytes.`)
 }
 
