@@ -144,12 +144,13 @@ export const functionSettings = {
     advice: 'Each takes about 10 MB, plus the values of its site. It stops after a minute without clients.',
   },
   'redis.evictionPolicy': {
-    default: 'volatile-lru',
+    default: 'noeviction',
     unit: 'label',
     pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
     expected: 'a Redis maxmemory-policy',
     description: 'Which keys of Redis clients a full store evicts. No policy evicts the values of functions.',
-    advice: 'Use noeviction if sites keep locks or queues in stores that may become full.',
+    advice:
+      'Change it only if all sites use their Redis keys as a cache: locks and sessions are evicted too.',
   },
   'redis.serversFile': {
     ...path,

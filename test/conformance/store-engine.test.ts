@@ -105,7 +105,7 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     assert.equal(await read(), 'last')
   })
 
-  test('functions and Redis clients share keys, sites share nothing, and a full store evicts', async () => {
+  test('functions and Redis clients share keys, sites share nothing, and a full store refuses', async () => {
     const [edge] = await openTestStores(stack, {
       settings: { ...settings, 'functions.storeBytesMax': 2 ** 21 },
     })
@@ -143,8 +143,6 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
       'CLIENT KILL ID 1',
     ])
       await assert.rejects(client.call(...(command.split(' ') as [string])), /NOPERM/, command)
-    for (let i = 0; i < 60; i++) await client.set(`cached ${i}`, 'x'.repeat(100_000), 'EX', 1000)
-    assert.ok((await client.keys('cached *')).length < 40)
     const fill = async (): Promise<void> => {
       for (let i = 0; i < 60; i++) await keys.put(`kept ${i}`, new Uint8Array(100_000), plain)
     }

@@ -85,6 +85,25 @@ for (const [title, engine, skip] of [
       assert.equal(await fill(keys, 'b', 2), 2)
     })
 
+    test('by default, a full store keeps the expiring keys of Redis clients, whoever writes', async () => {
+      await using stack = new AsyncDisposableStack()
+      const settings = { 'redis.engine': engine, 'functions.storeBytesMax': 4 * mib }
+      const [edge] = await openTestStores(stack, { settings })
+      const client = clientOf(stack, edge!)
+      await client.set('lock', 'held', 'EX', 1000)
+      let confirmed = 0
+      await assert.rejects(async () => {
+        for (; confirmed < 100; confirmed++) await client.set(`session ${confirmed}`, value, 'EX', 1000)
+      }, /OOM/)
+      assert.equal(await fill(edge!.keysOf('shop'), 'a'), 0)
+      assert.deepEqual(
+        [await client.get('lock'), (await client.keys('session *')).length],
+        ['held', confirmed],
+      )
+      await client.del(await client.keys('session *'))
+      assert.equal(await fill(edge!.keysOf('shop'), 'a', 2), 2)
+    })
+
     test('values of 25 MiB pass through any edge, and a leader with a lower limit keeps all', async () => {
       await using stack = new AsyncDisposableStack()
       const edges = await openTestStores(stack, { edges: 3, settings: { 'redis.engine': engine } })
@@ -118,7 +137,11 @@ test('without memory, a large store stops growing and a further one is refused b
 })
 
 describe('eviction', { skip: noRedis }, () => {
-  const settings = { 'redis.engine': redis, 'functions.storeBytesMax': 6 * mib }
+  const settings = {
+    'redis.engine': redis,
+    'redis.evictionPolicy': 'volatile-lru',
+    'functions.storeBytesMax': 6 * mib,
+  }
 
   test('only the keys of Redis clients are evicted, whichever came first, also at the next leader', async () => {
     await using stack = new AsyncDisposableStack()
