@@ -118,10 +118,10 @@ async function put(
   query: URLSearchParams,
   now: number,
 ): Promise<BindingResponse> {
+  const expiresAt = expiryOf(query, now)
   const metadata = fieldValue(request.fields, metadataField.toLowerCase())
   if ((metadata?.length ?? 0) > metadataBytesMax)
     return refusal(413, `the metadata of a key can have at most ${metadataBytesMax} bytes`)
-  const expiresAt = expiryOf(query, now)
   const bytesMax = keys.valueBytesMax ?? valueBytesMax
   const value = await collect(request.body, bytesMax).catch(error => {
     throw isFault(error, 'bytes/too-large')

@@ -44,6 +44,7 @@ export function openLocalObjects(
         replicasMax: 1,
         ranked: () => [self],
         live: () => [self],
+        absent: () => [],
         sources: () => [],
         copies: () => 1,
         ask: alone,
