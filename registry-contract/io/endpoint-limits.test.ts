@@ -48,6 +48,11 @@ const rows: [code: number, message: string, limit: Limit | undefined, blocks?: n
   [-32602, 'query exceeds max block range 100000', 'range', 100_000],
   [-32602, 'query exceeds max results 20000, retry with the range 100-250', 'results', 151],
   [-32005, 'limit exceeded', 'range'],
+  // Invented wordings
+  [-32000, 'block range exceeds the capacity of this node (max 500 blocks)', 'range', 500],
+  [-32000, 'response size exceeds your quota', 'results'],
+  [-32000, 'Monthly capacity limit exceeded.', 'rate'],
+  [-32000, 'rate limit reached; paid plans also allow larger ranges', 'rate'],
   // No limits
   [-32000, 'unknown block', undefined],
   [-32000, 'header not found', undefined],

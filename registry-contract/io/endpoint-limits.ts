@@ -6,8 +6,10 @@
 /** `rate`: too many requests for now. `range`: too many blocks. `results`: too many logs in these blocks. */
 export type Limit = 'rate' | 'range' | 'results'
 
-const rate =
-  /too many requests|request (rate|count)|rate.?limit|throughput|per.?second|\/ ?sec|credits|capacity|quota/i
+const rate = /too many requests|request (rate|count)|rate.?limit|throughput|per.?second|\/ ?sec/i
+/** These words mean the rate, unless the refusal is about the size of the request. */
+const allowance = /credits|capacity|quota/i
+const size = /\b(blocks|ranges?|results|response size)\b/i
 const results = /results|response size|logs matched|timeout|timed out/i
 const range = /range|distance|span|too (many|large|big|wide)|limit|exceed|10,?000/i
 
@@ -20,7 +22,7 @@ export function limitOf({
   readonly message: string
 }): Limit | undefined {
   if (/revert/i.test(message)) return undefined
-  if (code === 429 || rate.test(message)) return 'rate'
+  if (code === 429 || rate.test(message) || (allowance.test(message) && !size.test(message))) return 'rate'
   if (results.test(message)) return 'results'
   return range.test(message) || code === -32005 ? 'range' : undefined
 }

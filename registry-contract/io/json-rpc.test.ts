@@ -12,6 +12,7 @@ import { createBeaconEndpoint } from './beacon-api.ts'
 import { createChain } from './chain-endpoint.ts'
 import { followChain } from './follow-chain.ts'
 import { createRpc, isTimeout, type Rpc } from './json-rpc.ts'
+import { createLogReader } from './log-reader.ts'
 
 /** Runs `action` against an endpoint with this listener. */
 async function against(
@@ -43,6 +44,22 @@ function byMethod(results: (method: string) => unknown): RequestListener {
 function always(result: unknown): RequestListener {
   return byMethod(() => result)
 }
+
+test('a range that is refused by status 400 without JSON is read in parts', async () => {
+  const served: number[] = []
+  const narrow: RequestListener = async (request, response) => {
+    const { id, params } = (await json(request)) as { id: number; params: Record<string, string>[] }
+    const width = Number(params[0]?.['toBlock']) - Number(params[0]?.['fromBlock']) + 1
+    if (!(width <= 30)) return void response.writeHead(400).end('<h1>Bad Request</h1>')
+    served.push(width)
+    response.end(JSON.stringify({ jsonrpc: '2.0', id, result: [] }))
+  }
+  await against(narrow, async rpc => {
+    await createLogReader(rpc).read({ filter: {}, from: 1, to: 100, logsMax: 10 })
+    assert.deepEqual(served, [25, 25, 25, 25])
+    await assert.rejects(rpc.request('eth_chainId', []), /did not answer eth_chainId as JSON-RPC/)
+  })
+})
 
 test('an untrusted certificate is named as the cause', async t => {
   const { key, chain } = createTestCertificate('rpc.example')

@@ -114,7 +114,14 @@ export function createRpc(options: RpcOptions): Rpc {
       throw new Fault('bytes/too-large', `The Ethereum endpoint answered with more than ${bytesMax} bytes.`)
     }
     const text = response.body.toString('utf8')
-    const answer = parseAnswer(text, id, hideKey)
+    // Some gateways refuse a wide range without JSON-RPC. The code is that of EIP-1474 for any limit.
+    const isTooWide = method === 'eth_getLogs' && [400, 413].includes(response.status)
+    const plainRefusal = () => ({
+      code: -32005,
+      message: printable(hideKey(`status ${response.status}: ${text}`)),
+      data: '0x',
+    })
+    const answer = parseAnswer(text, id, hideKey) ?? (isTooWide ? { refusal: plainRefusal() } : undefined)
     if (response.status === 429 || (answer && 'refusal' in answer && limitOf(answer.refusal) === 'rate')) {
       rate.rejected(realClock.now(), retryAfterMs(response))
       return 'too-fast'
