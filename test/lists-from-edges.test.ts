@@ -8,14 +8,14 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe, type TestContext, test } from 'node:test'
 import { edgeApi, type RegisteredEdge } from '../base/api/edge.ts'
 import { fromHex } from '../base/bytes.ts'
 import { realClock } from '../base/io/clock.ts'
 import type { EdgeEndpoint } from '../base/io/edge-client.ts'
 import { historyVariable } from '../base/io/environment-variables.ts'
 import { redirectPort80 } from '../base/io/testing-port-80.ts'
-import { claimsBy, namesHeldBy } from '../client/edges/account-lists.ts'
+import { claimsBy, type ListSource, namesHeldBy } from '../client/edges/account-lists.ts'
 import { historyHelp, listClaims, listEdges } from '../client/edges/registry-from-edges.ts'
 import { keepEncrypted } from '../client/encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../client/network/network-profile.ts'
@@ -43,8 +43,6 @@ import { grantsOn } from '../registry-contract/io/wallet/powers.ts'
 import { createTeamCall, teamRegistryOf } from '../registry-contract/io/wallet/team-transactions.ts'
 import { childNode } from '../registry-contract/names/label.ts'
 import { createEdgeKey } from '../registry-contract/names/testing-edge-keys.ts'
-import { billsOn } from '../registry-contract/payments/io/payment-contract.ts'
-import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
 import { createRenewalSearch } from '../registry-contract/sync/find-renewals.ts'
 
 type Limit = 'narrow' | 'refusing' | 'forgetful'
@@ -57,7 +55,10 @@ describe('lists on an old chain', () => {
   let chain: Devchain
   let owner: string
   let honest: EdgeEndpoint
+  let second: EdgeEndpoint
   let lying: EdgeEndpoint
+  let answerHonestly: (url: string) => Promise<unknown>
+  let emptyRegistry: Buffer
   let requests = 0
   const teams: string[] = []
 
@@ -88,6 +89,7 @@ describe('lists on an old chain', () => {
   async function listen(answer: (url: string) => Promise<unknown>): Promise<EdgeEndpoint> {
     const server = createServer(async ({ url = '' }, response) => {
       const body = await answer(url)
+      if (typeof body === 'number') return void response.writeHead(body).end()
       response.end(body instanceof Uint8Array ? body : JSON.stringify(body))
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -133,14 +135,17 @@ describe('lists on an old chain', () => {
       file,
     })
     const edgeList = async () => (await callRoute(routes, edgeApi.edges)) as { edges: RegisteredEdge[] }
-    honest = await listen(async url => {
+    answerHonestly = async url => {
       if (url === edgeApi.registry.path) return readFile(file)
       if (url === edgeApi.edges.path) return edgeList()
       const [, , what, name = ''] = url.split('/')
       if (what === 'accounts') return callRoute(routes, edgeApi.teams, { params: { account: name } })
       const route = what === 'names' ? edgeApi.nameChanges : edgeApi.domainClaims
       return callRoute(routes, route, { params: { label: name, domain: name } })
-    })
+    }
+    honest = await listen(answerHonestly)
+    second = await listen(answerHonestly)
+    emptyRegistry = Buffer.concat([...follower.registry.draft().checkpoint()])
     lying = await listen(async () => {
       const moved = { ...(await edgeList()).edges[0], addresses: ['192.0.2.66'] }
       const invented = { ...moved, peerKey: createEdgeKey(9).peerKey }
@@ -153,7 +158,7 @@ describe('lists on an old chain', () => {
   })
   after(() => stack.disposeAsync())
 
-  function sourceWith(limit: Limit, edges = [lying, honest]) {
+  function sourceWith(limit: Limit, edges = [lying, honest, second]) {
     const request: Rpc['request'] = async (method, params) => {
       requests++
       if (method !== 'eth_getLogs') return chain.rpc.request(method, params)
@@ -197,6 +202,61 @@ describe('lists on an old chain', () => {
       })
     })
 
+  const namesAt = async (source: ReturnType<typeof sourceWith>) =>
+    (await namesHeldBy(source, owner)).map(({ label }) => label)
+  const hiding = () =>
+    listen(async url => (url === edgeApi.registry.path ? emptyRegistry : answerHonestly(url)))
+  /** Makes the registered addresses lead to these edges. */
+  const register = (t: TestContext, ...edges: EdgeEndpoint[]) =>
+    redirectPort80(t, Object.fromEntries(edges.map(({ httpPort }, i) => [`192.0.2.${i + 1}`, httpPort])))
+
+  test('what only one of several edges has listed is confirmed by events, or the command fails', async t => {
+    register(t, lying, lying)
+    for (const list of [
+      namesAt,
+      (source: ListSource) => claimsBy(source, owner),
+      (source: ListSource) => listClaims(source, 'early.example'),
+    ])
+      await assert.rejects(list(sourceWith('forgetful', [honest])), /does not list old events/)
+    assert.deepEqual(await namesAt(sourceWith('narrow', [await hiding()])), ['early', 'late'])
+  })
+
+  test('a second edge is found in the registry, and is awaited if it is slow or busy', async t => {
+    register(t, lying, second)
+    assert.deepEqual(await namesAt(sourceWith('forgetful', [honest])), ['early', 'late'])
+    let refusals = 2
+    const slow = await listen(async url => {
+      if (url === edgeApi.edges.path) return new Promise(() => {})
+      return refusals-- > 0 ? 429 : answerHonestly(url)
+    })
+    const claims = await claimsBy(sourceWith('forgetful', [await hiding(), slow]), owner)
+    assert.deepEqual([claims.length, refusals], [2, -1])
+  })
+
+  test('a network of one edge needs no second answer', async () => {
+    const only = await listen(async url => {
+      const answer = (await answerHonestly(url)) as { edges: RegisteredEdge[] }
+      return url === edgeApi.edges.path
+        ? { edges: answer.edges.map((edge, i) => ({ ...edge, isLapsed: i > 0 })) }
+        : answer
+    })
+    assert.deepEqual(await namesAt(sourceWith('forgetful', [only])), ['early', 'late'])
+  })
+
+  test("the contracts' counts reveal what all edges and a load balancer omit", async () => {
+    await assert.rejects(namesAt(sourceWith('forgetful', [await hiding(), await hiding()])), /old events/)
+    const source = sourceWith('forgetful', [])
+    const { request } = source.rpc
+    // Only the request that tests for old events reaches the node that has them.
+    source.rpc.request = (method, params) => {
+      const { fromBlock, toBlock } = (params[0] ?? {}) as Record<string, string>
+      return (fromBlock === toBlock ? chain.rpc.request : request)(method, params)
+    }
+    await assert.rejects(namesAt(source), /owns 2 names/)
+    await assert.rejects(claimsBy(source, owner), /events of DomainClaims/)
+    await assert.rejects(listEdges(source), /events of EdgeRegistry/)
+  })
+
   test("the addresses of the network's domain count as one edge", async t => {
     t.mock.method(Resolver.prototype, 'resolve4', async () => ['127.0.0.2', '127.0.0.3'])
     redirectPort80(t, { '127.0.0.2': lying.httpPort, '127.0.0.3': lying.httpPort })
@@ -208,7 +268,7 @@ describe('lists on an old chain', () => {
   })
 
   test('teams are listed, also by way of edges that lack this list', async () => {
-    for (const edges of [[honest], [lying]]) {
+    for (const edges of [[honest, second], [honest], [lying]]) {
       const found = await teamsOf(sourceWith('forgetful', edges), owner)
       assert.deepEqual(
         found.map(({ address }) => address),
@@ -277,7 +337,7 @@ describe('lists on an old chain', () => {
     await assert.rejects(siteKeyName(source, 'given', owner), /changes are missing/)
   })
 
-  test('missing bills and holders of powers are named', async () => {
+  test('missing holders of powers are named', async () => {
     const now = await (await chain.wallet(0)).now()
     const all = await grantsOn(chain.rpc, chain.addresses, now, assert.fail)
     const source = sourceWith('forgetful')
@@ -286,22 +346,15 @@ describe('lists on an old chain', () => {
       found,
       all.filter(({ power }) => ['registrar', 'slasher', 'collector'].includes(power)),
     )
-    const filter = new PaymentContracts(source).billFilter({})
-    await billsOn(source, filter)
-    assert.match(`${source.warnings}`, /^Holders may be missing.*Older bills are missing/)
-    await assert.rejects(billsOn({ ...source, onWarning: undefined }, filter), /Older bills are missing/)
+    assert.match(`${source.warnings}`, /^Holders may be missing/)
   })
 
-  test('INXT_HISTORY=full gives all bills and powers behind an endpoint that lists few blocks', async t => {
+  test('INXT_HISTORY=full gives all powers behind an endpoint that lists few blocks', async t => {
     await chain.rpc.call('anvil_mine', [12 * depth])
     const now = await (await chain.wallet(0)).now()
     const source = sourceWith('narrow')
-    const filter = new PaymentContracts(source).billFilter({})
-    await billsOn(source, filter)
-    assert.match(`${source.warnings.splice(0)}`, /Older bills are missing.*INXT_HISTORY=full/)
     process.env[historyVariable] = 'full'
     t.after(() => delete process.env[historyVariable])
-    await billsOn(source, filter)
     const grants = await grantsOn(source.rpc, source.addresses, now, source.onWarning)
     assert.deepEqual(grants, await grantsOn(chain.rpc, chain.addresses, now))
     assert.deepEqual(source.warnings, [])
@@ -387,7 +440,16 @@ describe('lists on an old chain', () => {
     assert.equal(requests, 1)
   })
 
+  test('edges that lag by more blocks than the endpoint keeps do not hide newer names and domains', async () => {
+    await assert.rejects(namesAt(sourceWith('forgetful')), /does not list old events/)
+    await assert.rejects(claimsBy(sourceWith('forgetful'), owner), /does not list old events/)
+  })
+
   test('the requests do not grow with the age of the chain', async () => {
+    const checkpointFile = join(chain.folder, 'registry.bin')
+    const follower = await followChain({ rpc: chain.rpc, addresses: chain.addresses, checkpointFile })
+    await follower.caughtUp(30_000)
+    await follower.stop()
     const counts: number[] = []
     for (const blocks of [300, 600]) {
       await chain.rpc.call('anvil_mine', [blocks])

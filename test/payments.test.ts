@@ -37,7 +37,6 @@ import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { total } from '../registry-contract/payments/bills.ts'
 import { fundedUntil } from '../registry-contract/payments/funds.ts'
 import { billsOn, termsCall } from '../registry-contract/payments/io/payment-contract.ts'
-import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
 import { pricesToJson } from '../registry-contract/payments/prices.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { requireNotWithdrawn } from '../services/chain/io/withdrawal-mark.ts'
@@ -103,7 +102,7 @@ describe('payments', () => {
     return owner
   }
   const billsOf = (filter: { entry?: number; payer?: string }) =>
-    billsOn(network.chain, network.contracts.billFilter(filter))
+    billsOn({ ...network.chain, payers: async () => [] }, filter)
   const paidBy = async ({ address }: Wallet): Promise<number> =>
     inxtOf(total(await billsOf({ payer: address }), ({ received }) => received)) / 0.95
   /** Edge 0 has prices, and the others only hold its copies. */
@@ -645,10 +644,9 @@ describe('payments', () => {
     await inxt('powers', 'grant', 'collector', successor, ...(await on(deployerAccount)), '--yes')
     await inxt('powers', 'revoke', 'collector', collector, ...(await on(deployerAccount)), '--yes')
     const replaced = (await readAddresses(file))!
-    const payments = new PaymentContracts({ rpc: chain.rpc, addresses: replaced })
     const paidSpans = async () =>
       (
-        await billsOn({ rpc: chain.rpc, addresses: replaced }, payments.billFilter({ entry: edge.entry }))
+        await billsOn({ rpc: chain.rpc, addresses: replaced, payers: async () => [] }, { entry: edge.entry })
       ).map(({ start }) => start)
     for (const one of edges) await one.start({ addresses: replaced })
     await network.advance(116)

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { copyFile, readFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -81,7 +81,7 @@ describe('an endpoint with narrow ranges', () => {
       now: realClock.now,
       file: registryFile,
     })
-    const server = createServer(async ({ url = '' }, response) => {
+    const answer: RequestListener = async ({ url = '' }, response) => {
       if (url.endsWith(edgeApi.status.path))
         return response.end(JSON.stringify({ names: follower.registry.nameCount() }))
       if (url.endsWith(edgeApi.registry.path)) {
@@ -93,10 +93,13 @@ describe('an endpoint with narrow ranges', () => {
       return void response.end(
         JSON.stringify(await callRoute(routes, route, { params: { label: name!, domain: name! } })),
       )
-    })
-    await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-    stack.defer(() => void server.close())
-    edges = [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }]
+    }
+    edges = []
+    for (const server of [createServer(answer), createServer(answer)]) {
+      await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+      stack.defer(() => void server.close())
+      edges.push({ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port })
+    }
   })
   after(() => stack.disposeAsync())
 

@@ -52,7 +52,8 @@ async function ownAddress(chain: OpenChain): Promise<string> {
 
 async function checkBalance({ chain, state }: OwnerAccount): Promise<CheckResult> {
   const { payer, funds, contracts, now } = state
-  const bills = (await recentBills(chain, contracts, payer).catch(withoutFault)) ?? []
+  // The newest bills are enough for an estimate.
+  const bills = (await recentBills(chain, contracts, payer, chain.onWarning).catch(withoutFault)) ?? []
   const balance = `${amountText(funds.balance, 'down')} INXT`
   if (daysLeft(funds, bills, now) >= 7)
     return ok('deposit', `the account's ${balance} last for more than a week`)

@@ -121,8 +121,8 @@ export async function listClaims(
     .filter(({ label }) => isLabel(label))
   const labels = new Map(named.map(({ label }) => [childNode(addresses.suffixNode, label), label]))
   const confirm = async (): Promise<ClaimEntry[] | undefined> => {
-    // Anybody can claim a domain, and so push its owner's claim off the list.
-    if (lists.some(({ claims }) => claims.length >= listedClaimsMax))
+    // One edge could hide a claim. Anybody can claim a domain, and so push its owner's claim off the list.
+    if (lists.length === 1 || lists.some(({ claims }) => claims.length >= listedClaimsMax))
       return claimsFromEdges(source, ({ name }) => name === domain)
     const filter = { address: addresses.contracts.DomainClaims.address, topics: [null, domainHash(domain)] }
     const recent = (await recentLogs(rpc, filter)).flatMap(({ topics }) => topics[2] ?? [])

@@ -10,9 +10,10 @@ import {
   total,
   withoutBonus,
 } from '../../registry-contract/payments/bills.ts'
-import { billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import { type BillSource, billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
 import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
+import { nameOwners } from '../edges/account-lists.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -62,20 +63,32 @@ export function recompute(bill: SentBill, { periods, standing }: Statement): big
   )
 }
 
+export function billSourceOf(chain: OpenChain, onMissing?: BillSource['onMissing']): BillSource {
+  return { rpc: chain.rpc, addresses: chain.addresses, payers: () => nameOwners(chain), onMissing }
+}
+
 /** Edges keep no statements for older bills. */
 export async function recentBills(
   chain: OpenChain,
   contracts: PaymentContracts,
   payer?: string,
+  onMissing?: BillSource['onMissing'],
 ): Promise<SentBill[]> {
   const { from } = billableSpan(await newestTime(chain), await contracts.periodS())
-  const bills = await billsOn(chain, contracts.billFilter(payer === undefined ? {} : { payer }))
+  const bills = await billsOn(billSourceOf(chain, onMissing), { payer, since: from })
   return bills.filter(({ start, amount }) => start >= from && amount > 0n)
 }
 
-export async function listBills(chain: OpenChain, contracts: PaymentContracts): Promise<VerifiedBill[]> {
-  const edges = new Map((await paidEdges(chain, contracts)).map(edge => [edge.entry, edge]))
-  const bills = await recentBills(chain, contracts)
+/** Lists all recent bills, or only those of `account` if it has no edge. */
+export async function listBills(
+  chain: OpenChain,
+  contracts: PaymentContracts,
+  account?: string,
+): Promise<VerifiedBill[]> {
+  const all = await paidEdges(chain, contracts)
+  const edges = new Map(all.map(edge => [edge.entry, edge]))
+  const isOperator = all.some(({ owner, operatorKey }) => account === owner || account === operatorKey)
+  const bills = await recentBills(chain, contracts, isOperator ? undefined : account)
   return bills.map(bill => ({ ...bill, edge: edges.get(bill.entry), unchecked: 'private' }))
 }
 
@@ -84,7 +97,7 @@ export async function verifyBills(chain: OpenChain, wallet: Wallet): Promise<Ver
   await using statements = await Statements.open(chain, wallet)
   const account = wallet.address.toLowerCase()
   const isOwn = (edge?: PaidEdge): boolean => [edge?.owner, edge?.operatorKey].includes(account)
-  const all = await listBills(chain, statements.contracts)
+  const all = await listBills(chain, statements.contracts, account)
   const bills = all.filter(({ payer, edge }) => payer === account || isOwn(edge))
   const read = async (edge: PaidEdge) => (isOwn(edge) ? statements.all(edge) : [await statements.own(edge)])
   const billing = [...new Set(bills.flatMap(({ edge }) => edge ?? []))]
@@ -101,7 +114,7 @@ export async function verifyBills(chain: OpenChain, wallet: Wallet): Promise<Ver
 
 /** Checks all payments of a network that `takesVouchers`. It needs no wallet, because the reports are public. */
 export async function verifyVouchers(chain: OpenChain, contracts: PaymentContracts): Promise<VerifiedBill[]> {
-  const [vouchers, edges] = await Promise.all([vouchersOn(chain, contracts), paidEdges(chain, contracts)])
+  const [vouchers, edges] = await Promise.all([vouchersOn(billSourceOf(chain)), paidEdges(chain, contracts)])
   if (vouchers.length === 0) return []
   const from = vouchers.reduce((first, { start }) => Math.min(first, start), Number.MAX_SAFE_INTEGER)
   const contract = new VoucherContract(contracts, reportsOfEdges(edges))

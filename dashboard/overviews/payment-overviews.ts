@@ -9,6 +9,7 @@ import {
   type EntryOnChain,
   PaymentContracts,
   type SentBill,
+  type WantedBills,
 } from '../../registry-contract/payments/io/read-payments.ts'
 import { paymentApi, privateUse } from '../../services/payments/api/payments.ts'
 import type { VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
@@ -31,8 +32,8 @@ export interface PaymentSources {
   readonly rpc: { call(method: string, params: readonly unknown[]): Promise<unknown> }
   readonly addresses: Addresses
   registeredEdges(): Promise<readonly RegisteredEdge[]>
-  /** Returns the bills that match a filter for logs, oldest first. `onMissing` says why some may be absent. */
-  bills(filter: object, onMissing: (text: string) => void): Promise<readonly SentBill[]>
+  /** Returns bills, oldest first. `onMissing` says why some may be absent. */
+  bills(wanted: WantedBills, onMissing: (text: string) => void): Promise<readonly SentBill[]>
   /** Only a server reads the public reports of a network that takes vouchers. */
   vouchers?(contracts: PaymentContracts): Promise<VoucherContract>
 }
@@ -56,7 +57,7 @@ export class PaymentOverviews {
     const account = summarizeAccount(payer, await contracts.funds(payer), now)
     const reported = await this.#reported(contracts, now, payer)
     if (reported !== undefined) return { ...account, spending: useByDay(reported, now) }
-    const { bills, missing } = await this.#bills(contracts.billFilter({ payer }))
+    const { bills, missing } = await this.#bills({ payer, since: now - shownS })
     return { ...account, spending: billsByDay(bills, now), withheld: privateUse, ...missing }
   }
 
@@ -66,7 +67,7 @@ export class PaymentOverviews {
     const edge = (await this.#sources.registeredEdges()).find(one => one.addresses.includes(address))
     if (edge === undefined) throw new Fault('input/invalid', `This edge is not registered: ${address}.`)
     const entry = await contracts.entryOf(edge.peerKey, edge.owner)
-    const { bills, missing } = await this.#bills(contracts.billFilter({ entry: entry.entry }))
+    const { bills, missing } = await this.#bills({ entry: entry.entry })
     const recent = bills.filter(({ end }) => end > now - shownS)
     return {
       peerKey: edge.peerKey,
@@ -100,7 +101,7 @@ export class PaymentOverviews {
     const edges = await this.#sources.registeredEdges()
     const reported = await this.#reported(contracts, now, payer)
     if (reported === undefined && site !== allSites) throw new Fault('access/denied', privateUse)
-    const all = reported ?? (await this.#billed(contracts, edges, payer))
+    const all = reported ?? (await this.#billed(contracts, edges, { payer, since: now - shownS }))
     const edgeAt = (address?: string) => edges.find(({ addresses }) => addresses.includes(address ?? ''))
     const asked = all.filter(({ address }) => edge === undefined || edgeAt(address)?.addresses.includes(edge))
     const row = useByDay(asked, now).find(
@@ -115,9 +116,9 @@ export class PaymentOverviews {
     })
   }
 
-  async #bills(filter: object) {
+  async #bills(wanted: WantedBills) {
     const missing: { missingBills?: string } = {}
-    const bills = await this.#sources.bills(filter, text => (missing.missingBills = text))
+    const bills = await this.#sources.bills(wanted, text => (missing.missingBills = text))
     return { bills, missing }
   }
 
@@ -139,12 +140,13 @@ export class PaymentOverviews {
   async #billed(
     contracts: PaymentContracts,
     edges: readonly RegisteredEdge[],
-    payer?: string,
+    wanted: WantedBills,
   ): Promise<EdgeCharges[]> {
     const addresses = new Map<number, string | undefined>()
     for (const edge of edges)
       addresses.set((await contracts.entryOf(edge.peerKey, edge.owner)).entry, edge.addresses[0])
-    const { bills } = await this.#bills(contracts.billFilter(payer === undefined ? {} : { payer }))
+    const { bills, missing } = await this.#bills(wanted)
+    if (missing.missingBills !== undefined) throw new Fault('chain/unreachable', missing.missingBills)
     return bills.map(bill => ({
       address: addresses.get(bill.entry) ?? 'not registered any more',
       charges: [chargeOfBill(bill)],

@@ -7,7 +7,8 @@ import { type JsonRoute, readResponse } from '../../base/api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../../base/api/route.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { billIn } from '../../registry-contract/payments/io/read-payments.ts'
+import { BillCount } from '../../registry-contract/payments/io/count-bills.ts'
+import { billsIn, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import { PaymentOverviews, type PaymentSources } from './payment-overviews.ts'
@@ -27,7 +28,7 @@ export interface PublicSources {
   readonly rpc: PaymentSources['rpc']
 }
 
-const billsMax = 10_000
+const logsMax = 100_000
 
 export class PublicNetwork {
   readonly payments: PaymentOverviews
@@ -40,20 +41,27 @@ export class PublicNetwork {
       rpc,
       addresses,
       registeredEdges: () => this.#registered(),
-      async bills(filter, onMissing) {
-        const { PaymentAccounts, NameRegistry } = addresses.contracts
-        const logsOf = (wanted: object, from: number, toBlock = `0x${from.toString(16)}`) =>
-          rpc
-            .call('eth_getLogs', [{ ...wanted, fromBlock: `0x${from.toString(16)}`, toBlock }])
-            .catch(withoutFault)
-        // An endpoint that silently omits old events also lacks that of the registry's constructor.
-        const [logs, first] = await Promise.all([
-          logsOf(filter, PaymentAccounts!.blockNumber, 'latest'),
-          logsOf({ address: NameRegistry.address }, NameRegistry.blockNumber),
+      async bills(wanted, onMissing) {
+        const { payer, since = 0 } = wanted
+        const contracts = new PaymentContracts(sources)
+        const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince(payer)))
+        await count.expect(payer === undefined ? [] : [payer])
+        const oldestBlock = addresses.contracts.PaymentAccounts!.blockNumber
+        const range = { fromBlock: `0x${oldestBlock.toString(16)}`, toBlock: 'latest' }
+        const logsOf = async (filter: object) =>
+          parseLogs(
+            (await rpc.call('eth_getLogs', [{ ...filter, ...range }]).catch(withoutFault)) ?? [],
+            logsMax,
+          )
+        const [events, bills] = await Promise.all([
+          logsOf(contracts.accountFilter(payer)),
+          logsOf(contracts.billFilter(payer)),
         ])
-        if (logs === undefined || parseLogs(first ?? [], billsMax).length === 0)
-          onMissing('Bills are missing, because the Ethereum endpoint does not list all events.')
-        return parseLogs(logs ?? [], billsMax).map(billIn)
+        // A page cannot list all accounts. An endpoint that omits old events also lacks those of the constructor.
+        const hasAll = payer !== undefined || events[0]?.blockNumber === oldestBlock
+        if (!hasAll || !(await count.isComplete({ events, bills, oldestBlock })))
+          onMissing('Bills may be missing, because the Ethereum endpoint does not list all events.')
+        return billsIn(bills, wanted)
       },
     })
   }

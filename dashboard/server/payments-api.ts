@@ -3,6 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import { countedEdges, listEdges } from '../../client/edges/registry-from-edges.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
+import { billSourceOf } from '../../client/payments/verify-bills.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain, type WalletChoice } from '../../client/wallet/network-chain.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
@@ -62,7 +63,7 @@ function overviewsOn(chain: OpenChain): PaymentOverviews {
     rpc,
     addresses,
     registeredEdges: () => listEdges(chain),
-    bills: (filter, onWarning) => billsOn({ rpc, addresses, onWarning }, filter),
+    bills: (wanted, onMissing) => billsOn(billSourceOf(chain, onMissing), wanted),
     vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await countedEdges(chain))),
   })
 }

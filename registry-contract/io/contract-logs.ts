@@ -30,7 +30,7 @@ export class MissingHistory extends Fault {
 /** Returns the limit on requests for old events, which the user may have raised. */
 export const requestsOr = (usual: number): number => (wantsFullHistory() ? scanRequestsMax : usual)
 
-const heightAt = async (rpc: Rpc): Promise<number> =>
+export const heightAt = async (rpc: Rpc): Promise<number> =>
   parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
 
 /** Faults: `chain/unreachable`, `bytes/malformed`. */
@@ -69,8 +69,8 @@ export async function logsSince(
   const [height, isComplete] = await Promise.all([heightAt(rpc), keepsHistory(rpc, addresses)])
   const unlisted = (what: string): Fault =>
     new Fault('chain/unreachable', what, {
-      meaning: 'No edge has supplied this list, so it must come from all events since the deployment.',
-      hint: 'Check that this machine reaches an edge of the network, or use an endpoint that keeps all events.',
+      meaning: 'Too few edges have supplied this list, so it must come from all events since the deployment.',
+      hint: 'Check that this machine reaches the edges of the network, or use an endpoint that keeps all events.',
     })
   if (!isComplete) throw unlisted(`${rpc.host} does not list old events.`)
   return logsBetween(rpc, filter, Math.min(from, height), height, requestsMax).catch(error => {

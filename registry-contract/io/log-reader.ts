@@ -72,12 +72,24 @@ async function request(
   }
 }
 
-/** Reads backwards from `range.to` with at most `requestsMax` requests. The logs are in rising order. */
-export async function readNewest(rpc: Pick<Rpc, 'request' | 'host'>, range: LogRange, requestsMax: number) {
+/**
+ * Reads backwards from `range.to` with at most `requestsMax` requests, or until `answersMax` of them have succeeded.
+ * The logs are in rising order.
+ */
+export async function readNewest(
+  rpc: Pick<Rpc, 'request' | 'host'>,
+  range: LogRange,
+  requestsMax: number,
+  answersMax = requestsMax,
+) {
   let logs: MinedLog[] = []
   let { to } = range
   let width = to - range.from + 1
-  for (let sent = 0; sent < requestsMax && to >= range.from && width > 0; sent++) {
+  for (
+    let sent = 0, answers = 0;
+    sent < requestsMax && answers < answersMax && to >= range.from && width > 0;
+    sent++
+  ) {
     const from = Math.max(range.from, to - width + 1)
     const answer = await request(rpc, range, from, to)
     if ('fault' in answer) {
@@ -87,9 +99,10 @@ export async function readNewest(rpc: Pick<Rpc, 'request' | 'host'>, range: LogR
     } else {
       logs = answer.concat(logs)
       to = from - 1
+      answers++
     }
   }
-  return { logs, isComplete: to < range.from }
+  return { logs, isComplete: to < range.from, oldestBlock: to + 1 }
 }
 
 export function createLogReader(rpc: Pick<Rpc, 'request' | 'host'>): LogReader {

@@ -14,6 +14,7 @@ const first = onFirstUse(() => new Interface(firstRegistryCalls))
 const tenures = onFirstUse(
   () => new Interface(['function tenure(bytes32 node) view returns (address, uint16)']),
 )
+const counts = onFirstUse(() => new Interface(['function balanceOf(address who) view returns (uint256)']))
 
 /** Functions of the NameRegistry of this deployment. */
 export function registryInterface({ format }: Pick<Addresses, 'format'>): Interface {
@@ -43,6 +44,17 @@ export async function readName(
     contenthash: contenthash!,
     zonehash: zonehash!,
   }
+}
+
+/** Returns how many names an account owns, including expired ones. The first deployment lacks this view. Faults of the chain. */
+export async function readNameCount(
+  reader: Pick<Reader, 'read'>,
+  { contracts }: Addresses,
+  owner: string,
+): Promise<number> {
+  return Number(
+    (await createViewCaller(reader)(contracts.NameRegistry.address, counts(), 'balanceOf', owner))[0],
+  )
 }
 
 /** Returns how many owners a name has had. The first deployment lacks this view. Faults of the chain. */

@@ -1,6 +1,6 @@
 // Runs the commands that read the chain, as a new user behind one endpoint, and counts their requests.
 
-import { endpointUrl, type ModelName } from './endpoint-models.ts'
+import { endpointUrl, type ModelName, models } from './endpoint-models.ts'
 import type { Operator } from './operator.ts'
 import { suffix, type World } from './world.ts'
 
@@ -59,6 +59,9 @@ const commands: readonly (readonly [command: string, shown?: string])[] = [
   ['doctor EDGE'],
 ]
 
+/** These need events that an endpoint without an archive may have dropped, and must then say so and exit with 2. */
+const needingEvents = /^(history|name show|account review|earnings verify|powers show)/
+
 export async function runCommands(
   world: World,
   model: ModelName,
@@ -81,7 +84,9 @@ export async function runCommands(
       filled(command),
     )
     if (command.startsWith('team create')) values['TEAM'] = /team is (0x\w{40})/i.exec(stdout)?.[1] ?? ''
-    const failure = code === 0 && stdout.includes(filled(shown)) ? undefined : stdout + stderr
+    const isIncomplete = 'old' in models[model] && needingEvents.test(command) && / missing/.test(stderr)
+    const isRight = (code === 0 || (code === 2 && isIncomplete)) && stdout.includes(filled(shown))
+    const failure = isRight ? undefined : stdout + stderr
     outcomes.set(command, { requests: (await world.countRequests(rpc)) - before, failure })
   }
   return outcomes

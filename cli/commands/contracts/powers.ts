@@ -15,10 +15,14 @@ import { requireAmount } from '../wallet/send.ts'
 
 const dayText = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)
 
+/** Exits with 2 if holders may be missing. */
 export async function powersShow(options: AccountOptions & { json: boolean }): Promise<void> {
   await using chain = await openChainFor(options)
   const now = Math.max(await chain.reader.now(), Math.floor(realClock.now() / 1000))
-  const grants = await grantsOn(chain.rpc, chain.addresses, now, chain.onWarning)
+  const grants = await grantsOn(chain.rpc, chain.addresses, now, text => {
+    chain.onWarning?.(text)
+    process.exitCode = 2
+  })
   if (options.json) return printJson(grants)
   const terminal = createTerminal()
   terminal.line()

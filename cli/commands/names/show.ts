@@ -52,6 +52,8 @@ export async function nameShow(typed: string, options: AccountOptions & { json: 
   const now = Math.max((await chain.reader.now()) * 1000, realClock.now())
   const terminal = createTerminal()
   print(terminal, name, shown, changes, now, await readRights(chain, name.label))
+  const isCut = changes.length < Math.min(sequence, changesShown)
+  if (isCut && addresses.builtIn === undefined) process.exitCode = 2
   if (unread !== undefined) terminal.line(`  The earlier changes are not shown: ${unread.message}\n`)
 }
 

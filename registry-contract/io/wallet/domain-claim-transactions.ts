@@ -21,12 +21,14 @@ import { lapseMs, minedAtOf, notRenewedSince } from '../../names/lapse.ts'
 import { createRegistry, type Registry } from '../../names/registry.ts'
 import type { MinedLog } from '../../sync/parse-answers.ts'
 import { createChain } from '../chain-endpoint.ts'
-import { logsSince } from '../contract-logs.ts'
+import { createViewCaller } from '../contract-call.ts'
+import { logsSince, MissingHistory } from '../contract-logs.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { readTeam } from '../read-team.ts'
-import type { Call, Reader } from './contract-reader.ts'
+import { type Call, createReader, type Reader } from './contract-reader.ts'
 
 const claims = onFirstUse(() => new Interface(claimCalls))
+const counters = onFirstUse(() => new Interface(['function sequence() view returns (uint64)']))
 
 /** The domain as claims spell it: A-labels in lower case, no dot at the end. Fault `name/invalid`. */
 export function requireDomain(typed: string): string {
@@ -165,6 +167,21 @@ export function registryOf(addresses: Addresses, logs: MinedLog[]): Registry {
   return registry
 }
 
+const countedEvents: Partial<Record<Source, 'edges' | 'claims'>> = {
+  EdgeRegistry: 'edges',
+  DomainClaims: 'claims',
+}
+
+/** Returns the number of the last event of a contract in `countedEvents`. Faults of the chain. */
+export async function readEventCount(
+  rpc: Rpc,
+  { chainId, contracts }: Addresses,
+  source: Source & ContractName,
+): Promise<number> {
+  const callView = createViewCaller(createReader({ rpc, chainId }))
+  return Number((await callView(contracts[source].address, counters(), 'sequence'))[0])
+}
+
 export async function logsFrom(
   rpc: Rpc,
   addresses: Addresses,
@@ -172,6 +189,17 @@ export async function logsFrom(
   topics: readonly (string | null)[],
 ): Promise<MinedLog[]> {
   const { address } = addresses.contracts[source]
-  const logs = await logsSince(rpc, addresses, { address, topics })
-  return logs.filter(log => log.address === address)
+  const read = async (filter: object) =>
+    (await logsSince(rpc, addresses, { address, ...filter })).filter(log => log.address === address)
+  const counter = addresses.builtIn || addresses.format === 1 ? undefined : countedEvents[source]
+  if (counter === undefined) return read({ topics })
+  // These contracts count their events, which reveals an endpoint that omits some. So all of them are read.
+  const count = await readEventCount(rpc, addresses, source)
+  const logs = await read({})
+  const found = registryOf(addresses, logs).eventCounts()
+  if (found.hasGap || found[counter] < count)
+    throw new MissingHistory(`${rpc.host} lists fewer than the ${count} events of ${source}.`)
+  return logs.filter(log =>
+    topics.every((topic, i) => topic === null || topic.toLowerCase() === log.topics[i]),
+  )
 }

@@ -5,11 +5,29 @@ import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { accountCalls, edgePaymentCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../../io/contract-call.ts'
-import { archiveHint, keepsHistory, MissingHistory, newestLogs } from '../../io/contract-logs.ts'
+import {
+  archiveHint,
+  heightAt,
+  logsBetween,
+  logsMax,
+  MissingHistory,
+  noLogs,
+  requestsOr,
+} from '../../io/contract-logs.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
+import { readNewest } from '../../io/log-reader.ts'
 import type { Reader } from '../../io/wallet/contract-reader.ts'
 import { type Prices, priceNames } from '../prices.ts'
-import { billIn, type PaymentContracts, type SentBill, voucherEvent } from './read-payments.ts'
+import { BillCount, type PaymentLogs } from './count-bills.ts'
+import {
+  billIn,
+  billsIn,
+  chargedEvent,
+  PaymentContracts,
+  type SentBill,
+  voucherEvent,
+  type WantedBills,
+} from './read-payments.ts'
 
 export const accountInterface = new Interface(accountCalls)
 export const paymentInterface = new Interface(edgePaymentCalls)
@@ -81,46 +99,77 @@ export function termsCall({ from, pricesMax, caps, dropped = [] }: Terms): strin
   ])
 }
 
-interface Source {
+export interface BillSource {
   readonly rpc: Rpc
   readonly addresses: Addresses
-  /** Called if older bills are missing. Without it, that is a Fault. */
-  readonly onWarning?: ((text: string) => void) | undefined
+  /** Returns the accounts that may have been billed. Without them, an account could be missing as a whole. */
+  payers(): Promise<Iterable<string>>
+  /** Accepts the newest bills, and is called if others are missing. Without it, that is a Fault. */
+  readonly onMissing?: ((text: string) => void) | undefined
 }
 
-/** No edge lists the bills of all edges, so they come from the endpoint. */
-const requestsMax = 12
+/** Ranges of blocks. 500 cover the 90 days for which edges keep statements, at 10,000 blocks of Base each. */
+const rangesMax = { complete: 500, partial: 12, betweenCounts: 32 }
+/** Requests that an endpoint may refuse until a range is narrow enough. */
+const refusalsMax = 10
 
-async function paymentLogs({ rpc, addresses, onWarning }: Source, filter: object) {
-  const [{ logs, isComplete }, hasOld] = await Promise.all([
-    newestLogs(rpc, filter, addresses.contracts.PaymentAccounts!.blockNumber, requestsMax),
-    keepsHistory(rpc, addresses),
-  ])
-  if (isComplete && hasOld) return logs
-  const what = `Older bills are missing, because ${rpc.host} lists only the newest events.`
-  if (onWarning === undefined) throw new MissingHistory(what)
-  onWarning(`${what} ${archiveHint}`)
-  return logs
+/** Reads backwards until the contract's count is met. No edge lists the bills of all edges. */
+async function paymentLogs(source: BillSource, { payer, since = 0 }: WantedBills): Promise<PaymentLogs> {
+  const { rpc, addresses, onMissing } = source
+  const contracts = new PaymentContracts(source)
+  const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince(payer)))
+  await count.expect(payer === undefined ? await source.payers() : [payer])
+  const height = await heightAt(rpc)
+  const from = Math.min(addresses.contracts.PaymentAccounts!.blockNumber, height)
+  let found: PaymentLogs = { events: [], bills: [], oldestBlock: height + 1 }
+  let isComplete = false
+  let left = requestsOr(onMissing ? rangesMax.partial : rangesMax.complete)
+  for (let step = 1; left > 0; step = Math.min(2 * step, rangesMax.betweenCounts, left)) {
+    left -= step
+    const to = found.oldestBlock - 1
+    const range = { filter: contracts.accountFilter(payer), from, to, logsMax }
+    const { logs, oldestBlock } = await readNewest(rpc, range, step + refusalsMax, step)
+    const bills = await logsBetween(
+      rpc,
+      contracts.billFilter(payer),
+      oldestBlock,
+      to,
+      rangesMax.complete,
+    ).catch(noLogs)
+    found = { events: logs.concat(found.events), bills: bills.concat(found.bills), oldestBlock }
+    isComplete = await count.isComplete(found)
+    if (oldestBlock > to || oldestBlock === from) break
+    // Older events may name an account that has sold its names.
+    if (isComplete && (payer !== undefined || (await count.isOld(oldestBlock)))) break
+  }
+  if (isComplete) return found
+  const what = `Bills may be missing: ${rpc.host} lists fewer events than the contract has counted.`
+  if (onMissing === undefined) throw new MissingHistory(what)
+  onMissing(`${what} ${archiveHint}`)
+  return found
 }
 
-/** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of the chain. */
-export async function billsOn(source: Source, filter: object): Promise<SentBill[]> {
-  return (await paymentLogs(source, filter)).map(billIn)
+/** Returns bills, oldest first. Faults of the chain. */
+export async function billsOn(source: BillSource, wanted: WantedBills): Promise<SentBill[]> {
+  return billsIn((await paymentLogs(source, wanted)).bills, wanted)
 }
 
-const chargedEvent = new Interface([
+const charges = new Interface([
   'event Charged(address indexed payer, address indexed to, uint96 amount, uint96 unpaid, uint24 sequence)',
 ])
 
 /** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of the chain. */
-export async function vouchersOn(source: Source, { accounts, voucherContract }: PaymentContracts) {
-  const topics = [[chargedEvent.getEvent('Charged')!.topicHash, voucherEvent]]
+export async function vouchersOn(source: BillSource) {
+  const { events, bills } = await paymentLogs(source, {})
+  const logs = [...events, ...bills]
+    .filter(({ topics }) => topics[0] === chargedEvent || topics[0] === voucherEvent)
+    .sort((a, b) => a.blockNumber - b.blockNumber || a.blockIndex - b.blockIndex)
   const vouchers: (SentBill & { readonly payers: readonly string[] })[] = []
   let payers: string[] = []
   let amount = 0n
   // The charges of a voucher are logged right before it.
-  for (const log of await paymentLogs(source, { address: [accounts, voucherContract], topics })) {
-    const charge = chargedEvent.parseLog({ topics: [...log.topics], data: log.data })?.args
+  for (const log of logs) {
+    const charge = charges.parseLog({ topics: [...log.topics], data: log.data })?.args
     if (charge === undefined) {
       vouchers.push({ ...billIn(log), payers, amount })
       payers = []

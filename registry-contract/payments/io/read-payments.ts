@@ -71,6 +71,7 @@ export interface SentBill extends Bill {
 }
 
 const billedEvent = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
+export const chargedEvent = hashOf('Charged(address,address,uint96,uint96,uint24)')
 /** Emitted by the contract of release 0.2.0. */
 export const voucherEvent = hashOf('EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)')
 
@@ -90,6 +91,18 @@ export function billIn({ topics, data }: { topics: readonly string[]; data: stri
         received,
       }
 }
+
+export interface WantedBills {
+  readonly payer?: string | undefined
+  /** Entry of the edge. Its bills include its vouchers. */
+  readonly entry?: number
+  /** Second up to which bills may be missing; by default none may. */
+  readonly since?: number
+}
+
+/** Returns the wanted bills among the logs of `billFilter`. */
+export const billsIn = (logs: readonly Parameters<typeof billIn>[0][], { entry }: WantedBills): SentBill[] =>
+  logs.map(billIn).filter(bill => (entry === undefined ? bill.payer !== '' : bill.entry === entry))
 
 /** `needed` of the edges with these operator keys must sign a voucher. */
 export interface Approvers {
@@ -267,14 +280,29 @@ export class PaymentContracts {
     return { to: this.payments, data: encode(signature, [peerKey, owner, 96, bills.length, ...words]) }
   }
 
-  /** Returns the filter for the logs of bills, which `billIn` reads. Those of an entry include its vouchers. */
-  billFilter({ entry, payer }: { entry?: number; payer?: string }): object {
-    const topicOf = (word?: Word): string | null => (word === undefined ? null : `0x${digitsOf(word)}`)
-    return entry !== undefined && payer === undefined && this.voucherContract !== undefined
-      ? {
-          address: [...new Set([this.payments, this.voucherContract])],
-          topics: [[billedEvent, voucherEvent], topicOf(entry)],
-        }
-      : { address: this.payments, topics: [billedEvent, topicOf(entry), topicOf(payer)] }
+  /** Returns the number of an account's last event, and a second after which the account was not charged. */
+  async activity(payer: string, block?: number): Promise<{ sequence: number; chargedAt: number }> {
+    const call = { to: this.accounts, data: encode('account(address)', [payer]) }
+    const answer = await this.#rpc.call('eth_call', [call, block ? `0x${block.toString(16)}` : 'latest'])
+    const word = wordsOf(parseData(answer, 'account', { bytesMax: answerBytesMax }))
+    return { sequence: Number(word(3)), chargedAt: Number(word(2)) }
+  }
+
+  /** Returns the filter for the events of one account, or of all. */
+  accountFilter(payer?: string): object {
+    return { address: this.accounts, ...(payer && { topics: [null, `0x${digitsOf(payer)}`] }) }
+  }
+
+  /** Returns the filter for the bills of one account, or for all bills and vouchers. `billIn` reads its logs. */
+  billFilter(payer?: string): object {
+    if (payer !== undefined)
+      return { address: this.payments, topics: [billedEvent, null, `0x${digitsOf(payer)}`] }
+    const address = [...new Set([this.payments, this.voucherContract ?? this.payments])]
+    return { address, topics: [[billedEvent, voucherEvent]] }
+  }
+
+  /** Returns the second after which each charge has a log in `billFilter`. A voucher does not name its payers. */
+  async billedSince(payer?: string): Promise<number> {
+    return payer === undefined || this.voucherContract === undefined ? 0 : await this.vouchersUntil()
   }
 }
