@@ -1,6 +1,6 @@
 // Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
 
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health-checks/check-definition.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -8,8 +8,9 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import { isOfSameTeam, siteRecordRefusal } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
-import { differenceLines } from '../../resolver/changes/draft.ts'
+import { type Draft, differenceLines } from '../../resolver/changes/draft.ts'
 import { removeImpliedRecord, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
+import { repeatedPolicies, requireLegiblePolicies } from '../../resolver/changes/mail-policies.ts'
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
@@ -20,17 +21,18 @@ import { signerAddress } from '../operations/signed-request.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
 import { chooseUndo } from './choose-undo.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
-import { removeRecords, setRecords, undoChange } from './edit-records.ts'
-import { hostOf, requireMailKept } from './guard-domain.ts'
+import { removeRecords, requireHostTargets, setRecords, undoChange } from './edit-records.ts'
+import { hostOf } from './guard-domain.ts'
+import { mailHostNames, requireMailKept } from './guard-mail.ts'
 import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
-import { addedSubdomainsOf } from './subdomains.ts'
+import { addedSubdomainsOf, cutsOf, subdomainsOf } from './subdomains.ts'
 
 export interface ChangeRequest extends DomainRequest {
   /** Return the diff and warnings without changing anything. */
   readonly dryRun?: boolean | undefined
-  /** Allow removing the last MX record of a name. */
+  /** Allow a change that leaves a name without its mail server. */
   readonly dropMx?: boolean | undefined
   /** Receives the difference before it is signed. Throw an error to cancel. */
   readonly onDifference?: (difference: readonly string[]) => void
@@ -81,6 +83,7 @@ export async function addRecord(
     // Without a TTL, the record inherits that of its set.
     const ttlS = request.ttlS ?? draft.entriesOf(name, type)[0]?.ttlS
     for (const entry of entries) draft.add(name, type, { ...entry, ttlS: ttlS ?? entry.ttlS })
+    requireOnePolicy(draft, set)
   })
   return await withHealth(session, set, await withHiddenWarning(session, set, change))
 }
@@ -108,7 +111,7 @@ export async function removeRecord(
   const { data } = request
   const all =
     data === undefined ? [undefined] : dataWords(type, data).map(text => typedData(type, text, apex))
-  await using session = await openDomain(request, [name])
+  await using session = await openDomain(request, [name, ...mailHostNames])
   const begin = await zoneOpener(session)
   const site = impliedTypes.includes(type) ? await impliedSiteAt(session, name) : undefined
   if (site !== undefined && type !== 'SITE') throw impliedAddresses(session.domain, name, type, site)
@@ -163,12 +166,41 @@ function carryOut(
 ): Promise<RecordChange> {
   const guarded: Edit = async draft => {
     await edit(draft)
-    if (!dropMx) requireMailKept(session.domain, draft.log.recordSets(), draft.recordSets())
+    if (!dropMx) await requireMailAfter(session, draft)
   }
   if (dryRun) return tryChange(session, guarded)
   return changeZone(session, note, async draft => {
     await guarded(draft)
     onDifference?.(differenceLines(draft.writes()))
+  })
+}
+
+/** The zone of a subdomain may have the mail server. The chain lists these zones, so it is read only before a refusal. */
+async function requireMailAfter(session: DomainSession, draft: Draft): Promise<void> {
+  const { domain, network } = session
+  const [before, after] = [draft.log.recordSets(), draft.recordSets()]
+  const change = { domain, network, before, after, isEdit: true }
+  try {
+    requireMailKept(change)
+  } catch (error) {
+    if (!isFault(error) || session.key !== undefined) throw error
+    const cuts = cutsOf(domain, (await subdomainsOf(session).catch(withoutFault)) ?? [])
+    requireMailKept({ ...change, before: [...before, ...cuts], after: [...after, ...cuts] })
+  }
+}
+
+/** Fault input/invalid if the draft gives a name a second SPF, DKIM or DMARC record. */
+function requireOnePolicy(draft: Draft, { name, type }: RecordSet): void {
+  const { domain } = draft.log.id
+  const before = repeatedPolicies({ name, type, entries: draft.log.entriesOf(name, type) })
+  const kind = repeatedPolicies({ name, type, entries: draft.entriesOf(name, type) }).find(
+    one => !before.includes(one),
+  )
+  if (kind === undefined) return
+  throw new Fault('input/invalid', `${hostOf(name, domain)} has its ${kind} record already`, {
+    meaning: 'Mail servers accept none of several, so nothing was changed.',
+    hint: 'Edit that record instead.',
+    terminalHint: 'Add the combined record with --instead-of and the text of the old one.',
   })
 }
 
@@ -181,7 +213,7 @@ function dataWords(type: string, data: RecordRequest['data']): readonly string[]
 const apexOf = ({ domain }: DomainRequest): Name => parseName(requireDomain(domain))
 
 function openFor(request: DomainRequest, set: RecordSet): Promise<DomainSession> {
-  return openDomain(request, [set.name, ...hostsNamedBy(set, apexOf(request))])
+  return openDomain(request, [set.name, ...hostsNamedBy(set, apexOf(request)), ...mailHostNames])
 }
 
 function typedSet(request: RecordRequest): RecordSet {
@@ -194,6 +226,8 @@ function typedSet(request: RecordRequest): RecordSet {
   const texts = new Set(dataWords(type, request.data).map(text => typedData(type, text, apex)))
   if (texts.size === 0) throw new Fault('input/invalid', `the ${type} record has no data`)
   const entries = [...texts].map(data => ({ ttlS, data, ...choice, ...family }))
+  requireLegiblePolicies(hostOf(name, requireDomain(request.domain)), { name, type, entries })
+  requireHostTargets({ name, type, entries })
   return { name, type, entries }
 }
 

@@ -26,8 +26,10 @@ import { parentInUse } from './moving-parent.ts'
 import { type OwnDomain, ownDomains } from './own-domains.ts'
 import { reviewZone } from './review-zone.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
+import { cutsOf } from './subdomains.ts'
 import { undelegatedSuffix } from './suffix-delegation.ts'
 import { visitDomain } from './visit-domain.ts'
+import { mailProblems } from './zone-warnings.ts'
 
 export interface DomainCheck {
   readonly claim: ClaimEntry
@@ -135,6 +137,7 @@ export async function checkSession(
   const bound = Object.groupBy(review.bound, ({ loss }) =>
     (loss === 'mail' || loss === 'host') && !isLeaving ? 'problems' : 'notes',
   )
+  const mail = mailProblems(domain, [...sets, ...cutsOf(domain, subzones)], suffix)
   const https =
     parent.isServed && !isLeaving ? await reportCertificates(session, hosts, parent.isDelegated) : undefined
   const claims = [await claimWithHosts(await session.chain(), { claim, label }, sets)]
@@ -153,6 +156,7 @@ export async function checkSession(
       ...(unfindable === undefined ? [] : [unfindable]),
       ...(claim.site === noSite && !zone.log.hasZone && file === undefined ? [noRecords(domain)] : []),
       ...report.problems,
+      ...mail,
       ...(bound.problems ?? []).map(({ text }) => text),
       ...(https?.problems ?? []),
       ...visited.problems,
@@ -166,7 +170,7 @@ export async function checkSession(
       ...(zone.log.hasZone ? addedRecords(session.domain, zone.log, label) : []),
       ...(hasMoved && zone.log.settings.signing?.otherKeys.length ? [oldKeys(domain)] : []),
       ...(bound.notes ?? []).map(({ text }) => text),
-      ...review.warnings,
+      ...review.warnings.filter(text => !mail.includes(text)),
       ...(https?.notes ?? []),
       ...visited.notes,
       ...partners.notes,

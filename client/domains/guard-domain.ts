@@ -28,20 +28,6 @@ export function requireReadable(domain: string, file: PublishedFile | undefined,
     throw new Fault('content/missing', `no edge delivers the zone file of ${domain}, ${file.root}`, advice)
 }
 
-/** Throws Fault `dns/drops-mail` if a name loses its MX records. */
-export function requireMailKept(
-  domain: string,
-  before: readonly RecordSet[],
-  after: readonly RecordSet[],
-  advice: Advice = {},
-): void {
-  const namesOf = (sets: readonly RecordSet[]): Set<string> =>
-    new Set(sets.filter(({ type, entries }) => type === 'MX' && entries.length > 0).map(({ name }) => name))
-  const lost = [...namesOf(before).difference(namesOf(after))].map(name => hostOf(name, domain))
-  if (lost.length > 0)
-    throw new Fault('dns/drops-mail', `${lost.join(', ')} would lose all MX records`, advice)
-}
-
 export const hostOf = (name: string, domain: string): string => (name === '@' ? domain : `${name}.${domain}`)
 
 /** Whether resolvers ask the edges for the domain. While the parent is unknown, they may if the edges answer. */

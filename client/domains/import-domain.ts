@@ -28,6 +28,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
+import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
 import { isOwnSet } from './hidden-records.ts'
 import { describeLostRules } from './moved-hosts.ts'
 import { parentForSigning } from './moving-parent.ts'
@@ -154,6 +155,8 @@ export function requireImportOptions(
 
 export interface ImportReview extends Pick<PlannedEdit, 'edit' | 'origins'> {
   readonly plan: ImportPlan
+  /** The provider's records, before any host gets a site. */
+  readonly source: readonly RecordSet[]
   /** The records after the import. */
   readonly sets: readonly RecordSet[]
   readonly bound: ZoneReview['bound']
@@ -179,6 +182,7 @@ export async function reviewImport(
   const difference = label === undefined ? withoutImpliedLines(lines) : lines
   const changed = [...planned.changed, ...addedRecords(domain, draft, label)]
   const sets = draft.recordSets()
+  requireNewPoliciesLegible({ domain, before: zone.log.recordSets(), after: sets })
   const implied = impliedRecords(draft, label).map(({ name }) => name)
   const { bound, warnings: mistakes } = await reviewZone(domain, sets, implied)
   const warnings = [...new Set([...planned.warnings, ...bound.map(({ text }) => text), ...mistakes])]
@@ -187,6 +191,7 @@ export async function reviewImport(
     plan: { domain, difference, changed, routine: imported.routine, warnings },
     edit,
     origins,
+    source: imported.sets,
     sets,
     bound,
   }
@@ -196,14 +201,15 @@ export async function reviewImport(
 export async function storeImport(
   session: DomainSession,
   parent: Parent,
-  { plan, edit, origins, sets, bound }: ImportReview,
+  { plan, edit, origins, source, sets, bound }: ImportReview,
   request: ImportRequest,
 ): Promise<DomainImport> {
   const { zone, domain } = session
   const author = request.dryRun ? undefined : await session.author()
   if (!request.dropMx) {
+    requireMailKept({ domain, network: session.network, before: source, after: sets })
     const served = await recordsOf(session)
-    await requireMailInZone(domain, served, parent, sets)
+    await requireMailInZone(session, served, parent, sets)
     if (served.sets.some(isOwnSet) && !sets.some(isOwnSet))
       throw new Fault('input/invalid', `the import has no records, so ${domain} would lose all of its own`, {
         hint: 'Check that the export is complete.',

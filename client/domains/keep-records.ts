@@ -9,13 +9,8 @@ import type { Network } from '../network/network-profile.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { askParent } from './ask-parent.ts'
-import {
-  type Advice,
-  dependsOnEdges,
-  requireMailKept,
-  requireReadable,
-  uncheckedMail,
-} from './guard-domain.ts'
+import { type Advice, dependsOnEdges, requireReadable, uncheckedMail } from './guard-domain.ts'
+import { requireMailKept } from './guard-mail.ts'
 import { authorOf, openZone } from './open-zone.ts'
 import { readPublishedFile } from './published-file.ts'
 import { fileOnChain, keepFileInLog, servedRecords } from './served-records.ts'
@@ -63,10 +58,13 @@ export async function requireMailMoved(claimed: Claimed, chain: OpenChain, netwo
   if (parent.isUnanswered)
     throw new Fault('net/unreachable', `no edge answers with the name servers of ${domain}`, uncheckedMail)
   if (dependsOnEdges(parent))
-    requireMailKept(domain, sets, [], {
-      hint: 'Change the name servers at the registrar first.',
-      terminalHint: 'Or use --drop-mx if the domain needs no mail.',
-    })
+    requireMailKept(
+      { domain, before: sets, after: [] },
+      {
+        hint: 'Change the name servers at the registrar first.',
+        terminalHint: 'Or use --drop-mx if the domain needs no mail.',
+      },
+    )
 }
 
 /** Returns undefined if the edges know no such claim, and so serve nothing for it. Faults as `openZone`. */

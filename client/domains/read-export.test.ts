@@ -4,7 +4,7 @@ import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { addedRecords } from './added-records.ts'
 import { exportWarnings } from './export-zone.ts'
-import { requireMailKept } from './guard-domain.ts'
+import { requireMailKept } from './guard-mail.ts'
 import { providerRecords, requireOwnMail } from './provider-records.ts'
 import { notableChanges, readExport } from './read-export.ts'
 import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
@@ -94,7 +94,9 @@ for (const text of ['', 'www A 192.0.2', 'other.org. 60 SOA a b 1 1 1 1 1', '{"a
 
 test('lost mail is refused, and a CAA record that blocks certificates gets a warning', () => {
   const { sets } = read('@ MX 10 mail\n@ CAA 0 issue "other.example"\n')
-  assert.throws(() => requireMailKept('example.com', sets, []), { code: 'dns/drops-mail' })
+  assert.throws(() => requireMailKept({ domain: 'example.com', before: sets, after: [] }), {
+    code: 'dns/drops-mail',
+  })
   assert.match(zoneWarnings('example.com', sets).join(), /mail\.example\.com has no address.*CAA records/)
 })
 
@@ -166,7 +168,7 @@ for (const [text, warning] of [
   ['@ MX 0 a.mail\nmail A 192.0.2.1', /a\.mail\.example\.com has no address/],
   ['shop CNAME shops.example.net', /shops\.example\.net\.example\.com, which does not exist/],
   ['@ ALIAS lb\nlb TXT "text"', /lb\.example\.com, which has no address/],
-  ['@ TXT "v=spf1\xc2\xa0-all"', /SPF record .* not ASCII/],
+  ['@ TXT "v=spf1\xc2\xa0-all"', /SPF record .* no-break space/],
   ['@ TXT "v=spf1" "-all"', /SPF record .* lacks its spaces/],
   [
     '@ MX 0 .\na CNAME www\nb CNAME x.sub\nsub NS ns.example.net.\nc CNAME c\nd CNAME e\ne TXT "v=spf1 " "-all"',

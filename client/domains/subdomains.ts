@@ -2,6 +2,7 @@
 
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { claimsBy } from '../edges/account-lists.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
@@ -24,6 +25,11 @@ export async function addedSubdomainsOf({ rpc, addresses }: OpenChain, domain: s
     domain,
     claims.filter(({ isAdded }) => isAdded),
   )
+}
+
+/** Returns empty NS sets, which mark the names that the zones of `subdomains` answer for. */
+export function cutsOf(domain: string, subdomains: readonly string[]): RecordSet[] {
+  return subdomains.map(name => ({ name: name.slice(0, -domain.length - 1), type: 'NS', entries: [] }))
 }
 
 function directlyBelow(domain: string, claims: readonly { readonly name: string }[]): string[] {

@@ -129,7 +129,7 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
     throw new Fault('input/invalid', `the key ${name} may not change all records, as a transfer does`)
   const sets = setsOfRecords(await requestTransfer(server, { apex, key }), apex)
   const parent = await requireValidWith(session, sets)
-  if (!request.dropMx) await requireMailInZone(session.domain, await recordsOf(session), parent, sets)
+  if (!request.dropMx) await requireMailInZone(session, await recordsOf(session), parent, sets)
   const change = await changeZone(session, `follow the primary ${server.address}`, draft => {
     if (added !== undefined) {
       requireNew(draft.log, added.grant)

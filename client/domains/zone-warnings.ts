@@ -4,21 +4,19 @@ import { Resolver } from 'node:dns/promises'
 import { unlessFault } from '../../base/fault.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
-import { dataOfEntry, type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
-import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../../resolver/wire/name.ts'
-import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import { garbledPolicies, repeatedPolicies } from '../../resolver/changes/mail-policies.ts'
+import { type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
+import { foldCase, isWithin, nameText, parseName } from '../../resolver/wire/name.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
-import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
 import { spfHosts } from '../../resolver/zone/spf.ts'
 import { hostOf } from './guard-domain.ts'
-
-const aliasesMax = 8
+import { hasServer, hostText, targetOf, ZoneHosts } from './zone-hosts.ts'
 
 /** The names in `implied` show a site without a record. */
 export function zoneWarnings(domain: string, sets: readonly RecordSet[], implied = impliedNames): string[] {
   return [
     ...new Set(targetWarnings(domain, sets, implied)),
-    ...sets.flatMap(set => (set.type === 'TXT' ? policyWarnings(domain, set) : [])),
+    ...sets.flatMap(set => policyWarnings(domain, set)),
     ...sets.flatMap(set => (set.type === 'CAA' ? caaWarnings(domain, set) : [])),
   ]
 }
@@ -56,21 +54,16 @@ export function siteAliasWarnings(domain: string, sets: readonly RecordSet[], su
   )
 }
 
-/** Returns the host that an entry of the type MX, CNAME or ALIAS names. */
-function targetOf(type: string, entry: Entry): Name {
-  return foldCase((dataOfEntry(type, entry) as { host: Name }).host)
-}
-
 function* targetWarnings(
   domain: string,
   sets: readonly RecordSet[],
   implied: readonly string[],
 ): Generator<string> {
-  const apex = parseName(domain)
-  const byName = Map.groupBy(sets, ({ name }) => absoluteName(name, apex))
+  const hosts = new ZoneHosts(domain, sets)
+  const { apex } = hosts
   const showsSite = (host: string): boolean => {
     const name = unlessFault(() => foldCase(parseName(host)))
-    return name !== undefined && followAliases(byName, apex, name)?.types.includes('SITE') === true
+    return name !== undefined && hosts.follow(name).kind === 'site'
   }
   for (const { name, type, entries } of sets) {
     for (const { data } of type === 'TXT' ? entries : [])
@@ -85,56 +78,49 @@ function* targetWarnings(
     }
     if (type !== 'MX' && type !== 'CNAME' && type !== 'ALIAS') continue
     for (const target of entries.map(entry => targetOf(type, entry))) {
-      const end = followAliases(byName, apex, target)
-      if (end === undefined || end.types.includes('A') || end.types.includes('AAAA')) continue
-      const host = nameText(target).slice(0, -1)
-      const isSite = end.types.includes('SITE')
+      const { kind, path, sets: ends } = hosts.follow(target)
+      if (kind === 'addresses' || kind === 'foreign') continue
+      const end = path.at(-1)!
+      const host = hostText(target)
+      const isSite = kind === 'site'
       if (type === 'MX') {
         yield `the mail server ${host} ${isSite ? 'shows a site, and edges accept no mail' : 'has no address record'}`
         continue
       }
-      if (isSite || implied.includes(relativeName(end.host, apex))) continue
+      if (isSite || implied.includes(relativeName(end, apex))) continue
       const what = `the ${type} of ${hostOf(name, domain)} points to ${host}`
       const hint = 'a host of another zone needs a trailing dot'
-      if (end.host === apex) yield `${what}, which has no address`
+      if (end === apex) yield `${what}, which has no address`
       else if (type === 'ALIAS') yield `${what}, which has no address; ${hint}`
-      else if (end.types.length === 0) yield `${what}, which does not exist; ${hint}`
+      else if (ends.length === 0) yield `${what}, which does not exist; ${hint}`
     }
   }
 }
 
-/** Returns the host at which the aliases of `first` end, with its types. It is undefined if another zone decides. */
-function followAliases(byName: ReadonlyMap<Name, readonly RecordSet[]>, apex: Name, first: Name) {
-  for (let host = first, left = aliasesMax; left > 0 && isWithin(host, apex); left--) {
-    let sets = byName.get(host)
-    for (let name = host; name !== apex; name = parentOf(name)) {
-      if (byName.get(name)?.some(({ type }) => type === 'NS' || type === 'DNAME')) return undefined
-      sets ??= byName.get(wildcardOf(parentOf(name)))
-    }
-    const alias = sets?.find(({ type }) => type === 'CNAME' || type === 'ALIAS')
-    if (alias === undefined) return { host, types: sets?.map(({ type }) => type) ?? [] }
-    host = targetOf(alias.type, alias.entries[0]!)
-  }
-  return undefined
+/** Returns what keeps mail from arriving, or makes receivers ignore a policy. */
+export function mailProblems(domain: string, sets: readonly RecordSet[], suffix: string): string[] {
+  const hosts = new ZoneHosts(domain, sets, suffix)
+  return sets.flatMap(set => {
+    const servers = set.type === 'MX' ? hosts.mailServers(set.name) : []
+    const [first] = servers
+    if (first === undefined || servers.find(hasServer)?.preference === first.preference)
+      return policyWarnings(domain, set)
+    const why = first.kind === 'site' ? 'shows a site' : 'has no address'
+    return (
+      `mail for ${hostOf(set.name, domain)} does not reach its server, because ${hostText(first.path[0]!)} ${why}: ` +
+      'give the mail server a name with its own A or AAAA record, and use that name in the MX record'
+    )
+  })
 }
 
-/** Receivers join the strings of a record, and accept one policy of each kind (RFC 7208 §4.5, RFC 7489 §6.6.3). */
-function policyWarnings(domain: string, { name, entries }: RecordSet): string[] {
-  const texts = entries.map(entry =>
-    Buffer.concat((dataOfEntry('TXT', entry) as { strings: readonly Uint8Array[] }).strings).toString(),
-  )
-  const host = hostOf(name, domain)
-  return Object.entries({ SPF: /^v=spf1/i, DMARC: /^v=DMARC1/, DKIM: /^v=DKIM1/ }).flatMap(
-    ([kind, start]) => {
-      const policies = texts.filter(text => start.test(text))
-      if (policies.length > 1)
-        return `${host} has several ${kind} records, so mail servers accept none: keep one`
-      const isGarbled = policies.some(text => /[^\t -~]|^v=spf1[^ ]/i.test(text))
-      return isGarbled
-        ? `the ${kind} record of ${host} lacks its spaces or is not ASCII: type it again, in quotes`
-        : []
-    },
-  )
+function policyWarnings(domain: string, set: RecordSet): string[] {
+  const host = hostOf(set.name, domain)
+  return [
+    ...repeatedPolicies(set).map(
+      kind => `${host} has several ${kind} records, so mail servers accept none: keep one`,
+    ),
+    ...garbledPolicies(host, set).map(text => `${text}: type it again, in quotes`),
+  ]
 }
 
 function caaWarnings(domain: string, { name, entries }: RecordSet): string[] {

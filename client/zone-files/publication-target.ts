@@ -32,6 +32,7 @@ import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
 import { keysAt } from '../domains/check-move.ts'
 import { keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
+import { requireNewPoliciesLegible } from '../domains/guard-mail.ts'
 import { requireAcceptedKeys } from '../domains/known-keys.ts'
 import { nameServersToEnter } from '../domains/name-servers.ts'
 import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
@@ -271,7 +272,9 @@ export class PublicationTarget {
     if (foreign.length > 0)
       this.#site.onWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
     for (const warning of zoneWarnings(domain, after)) this.#site.onWarning(warning)
-    if (!dropsMail) await requireMailInZone(domain, this.#served, parent, after)
+    const network = { suffix: this.#site.chain.addresses.suffix, edges: this.#site.live }
+    requireNewPoliciesLegible({ domain, before, after })
+    if (!dropsMail) await requireMailInZone({ domain, network }, this.#served, parent, after)
     if (parent === undefined) return
     const keys = keysIn(after) ?? []
     const signatures = records

@@ -17,7 +17,9 @@ export function relatedNames(log: ChangeLog, names: readonly string[]): Set<stri
   for (const name of sources)
     for (const referrer of referrersOf(log, name)) if (sources.size < referrersMax.all) sources.add(referrer)
   const related = new Set([...impliedNames, '*', ...log.names.marked('check').slice(0, checkedMax)])
-  const hosts = new Set([...withTargets(log, names), ...withTargets(log, [...sources])])
+  // The limit on referrers must not hide the alias through which the domain gets its mail.
+  const mail = withTargets(log, ['@'])
+  const hosts = new Set([...withTargets(log, names), ...withTargets(log, [...sources]), ...mail])
   for (const host of hosts) for (const name of namesDeciding(host)) related.add(name)
   return related
 }

@@ -11,6 +11,7 @@ import { keyAuthor } from '../changes/change-key.ts'
 import type { ChangeLog } from '../changes/change-log.ts'
 import type { Draft } from '../changes/draft.ts'
 import { removeImpliedRecord, showsClaimedSite } from '../changes/implied-records.ts'
+import { requireLegiblePolicies } from '../changes/mail-policies.ts'
 import { overridesWith, overrideType } from '../changes/overrides.ts'
 import { relativeName } from '../changes/record-sets.ts'
 import type { ZoneRecords } from '../changes/zone-records.ts'
@@ -153,6 +154,10 @@ function update(
   }
   for (const { name, type } of updates) if (type === undefined) removeIdleSource(draft, wanted, name)
   storeUpdate({ draft, zone: wanted, sender })
+  for (const { name, type, before = [], after } of draft.writes()) {
+    const entries = after.filter(({ data }) => !before.some(old => old.data === data))
+    requireLegiblePolicies(name, { name, type, entries })
+  }
   if (wanted.before.around.hidesHosts) for (const record of updates) requireVisible(record, wanted, draft)
 }
 

@@ -28,6 +28,7 @@ export interface RecordOptions extends DnsOptions {
   readonly near?: string
   readonly family?: 4 | 6
   readonly insteadOf?: string
+  readonly dropMx?: boolean
 }
 
 export type RecordArgs = readonly [domain: string, name: string, type: string, data: readonly string[]]
@@ -36,7 +37,7 @@ async function recordRequest(
   [domain, name, type, data]: RecordArgs,
   options: RecordOptions,
 ): Promise<RecordRequest> {
-  const { ttl: ttlS, weight, check, backup: isBackup, near, family, dryRun } = options
+  const { ttl: ttlS, weight, check, backup: isBackup, near, family, dropMx, dryRun } = options
   return {
     ...(await domainRequest(domain, options)),
     name,
@@ -48,6 +49,7 @@ async function recordRequest(
     isBackup,
     near,
     family,
+    dropMx,
     dryRun,
   }
 }

@@ -50,7 +50,9 @@ const linesShown = 12
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
-const DropMx = () => <Check name="dropMx" label="Continue even if a name loses its last MX record" />
+const DropMx = () => <Check name="dropMx" label="Continue even if a name loses its mail server" />
+/** Types whose records can decide where mail arrives. */
+const mailTypes = ['MX', 'A', 'AAAA', 'ALIAS', 'CNAME', 'SITE', 'NS']
 const dropsMx = ({ dropMx }: FormValues): boolean => dropMx !== undefined
 
 /** `choice` selects another domain. */
@@ -183,7 +185,7 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                     {type === 'SITE' && ` The host no longer shows the site ${data}.`}
                   </p>
                   <Difference lines={[`- ${name} ${ttlS} ${type} ${data}`]} />
-                  {type === 'MX' && <DropMx />}
+                  {mailTypes.includes(type) && <DropMx />}
                 </OperationButton>
               </td>
             </tr>
@@ -208,6 +210,7 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     near,
     backup,
     family,
+    dropMx,
   }: FormValues) => ({
     domain,
     name: name.trim(),
@@ -220,12 +223,17 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     isBackup: backup !== undefined,
     family: family ? (Number(family) as 4 | 6) : undefined,
     insteadOf: record?.data,
+    dropMx: dropMx !== undefined,
   })
   const command = (values: FormValues) => {
     const { name, type, data, ttlS, weight, check, near, isBackup, family, insteadOf } = input(values)
     const choice = { weight: weight?.toString(), check, near, backup: isBackup }
     const options = { ttl: ttlS?.toString(), ...choice, family: family?.toString(), 'instead-of': insteadOf }
-    return { command: 'domain dns add', arguments: [domain, name, type, data], options }
+    return {
+      command: 'domain dns add',
+      arguments: [domain, name, type, data],
+      options: { ...options, 'drop-mx': dropsMx(values) },
+    }
   }
   return (
     <OperationButton
@@ -294,6 +302,7 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
           <Check name="backup" label="Use it only while all others fail" isOn={record?.isBackup} />
         </details>
       )}
+      {mailTypes.includes(type) && <DropMx />}
     </>
   )
 }
@@ -332,7 +341,7 @@ function History({ domain, changes }: ZoneProps & { readonly changes: readonly D
                   done="The change is undone."
                 >
                   <p>A new change reverts this one. Later changes stay.</p>
-                  {lines.some(line => /^\+ \S+ \d+ MX /.test(line)) && <DropMx />}
+                  {lines.some(line => mailTypes.includes(line.split(' ')[3]!)) && <DropMx />}
                 </OperationButton>
               )}
             </td>

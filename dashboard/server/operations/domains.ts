@@ -84,6 +84,7 @@ export const domainOperations = {
       near: v.optional(text(64)),
       family: v.optional(v.picklist([4, 6])),
       insteadOf: v.optional(data),
+      dropMx: flag,
       shown: v.optional(shown),
     },
     run: (input, context) => reviewed(addRecord, input, context),
