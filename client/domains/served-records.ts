@@ -85,7 +85,7 @@ async function mailElsewhere(domain: string, parent: Parent): Promise<RecordSet[
 
 /** Checks the records that replace a whole zone. Faults: dns/drops-mail, content/missing. */
 export async function requireMailInZone(
-  { domain, network }: Pick<MailChange, 'domain' | 'network'>,
+  { domain, network }: Required<Pick<MailChange, 'domain' | 'network'>>,
   { sets, file }: ServedRecords,
   parent: Parent | undefined,
   after: readonly RecordSet[],

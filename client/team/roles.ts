@@ -58,6 +58,8 @@ interface WantedRole {
   readonly role: TeamRole
   readonly sites?: Sites | undefined
   readonly domains?: readonly string[] | undefined
+  /** The member's role, sites and domains as a form has shown them, as a JSON array. */
+  readonly shown?: string | undefined
 }
 
 function reachAfter(before: ListedMember, wanted: WantedRole): Reach {
@@ -82,12 +84,24 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
   requireRoles(list)
   const before = findMember(list.members, wanted.member)
   const { account } = before
+  if (
+    wanted.shown !== undefined &&
+    wanted.shown !== JSON.stringify([before.role, before.sites, before.domains])
+  )
+    throw new Fault('input/invalid', `the rights of ${before.name} have changed since the page was loaded`, {
+      hint: 'Reload the page, and make your change again.',
+    })
   const unchanged = { before, after: before, endedInvitations: [], endedDevices: [], block: undefined }
   if (before.role === role && (wanted.sites ?? wanted.domains) === undefined) return unchanged
   const { sites, domains } = reachAfter(before, wanted)
   const after = { ...before, role, sites, domains }
   const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
   const roster = (await readTeam(chain.rpc, chain.addresses))!.people
+  const isLast = !list.members.some(one => one !== before && one.role === 'administrator')
+  if (role !== 'administrator' && isLast && roster.memberOf(wallet.address.toLowerCase()) === account)
+    throw new Fault('input/invalid', `${before.name} is the last administrator`, {
+      hint: 'Make another member an administrator first. Otherwise only root on a server could change the team.',
+    })
   const keepsDomains = before.domains!.every(domain => domains.includes(domain))
   // A change of the role takes all domains away until they are granted again.
   if (before.role === role && textOf(before.sites) === textOf(sites) && keepsDomains) {

@@ -275,6 +275,8 @@ const namePattern = /^[\w*.\-\u0080-\uffff]+$/
 
 const typographicQuote = /[«»\u2018-\u201f]/
 
+export const isHostName = (text: string): boolean => namePattern.test(text) && parseIpv4(text) === undefined
+
 function addHost(address: string, names: readonly string[], rules: BlockedNames): LineResult {
   // An address of one interface, such as fe80::1%lo0 on macOS, cannot be answered.
   if (/^[\da-f:]+%\w+$/i.test(address)) return names.some(isNoHostName) ? { names: 0 } : 0
@@ -282,7 +284,7 @@ function addHost(address: string, names: readonly string[], rules: BlockedNames)
   if (octets === undefined) return undefined
   let count = 0
   for (const text of names) {
-    const name = namePattern.test(text) && parseIpv4(text) === undefined ? nameIn(text) : undefined
+    const name = isHostName(text) ? nameIn(text) : undefined
     if (name === undefined || name === '') continue
     const known = rules.hosts.get(name)
     if (known === undefined) rules.hosts.set(name, [octets])

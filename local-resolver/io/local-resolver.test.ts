@@ -357,9 +357,13 @@ describe('the local resolver', { concurrency: 6 }, () => {
       { forward: ['lan=10.0.0.1,/etc/passwd'] },
       { clients: [{ name: 'a', addresses: ['10.0.0.1'], unblock: ['/etc/passwd'] }] },
       { localRecords: ['a.lan A 1'] },
+      ...['', 'http://cam.lan', 'nas.lan:8080'].map(name => ({ localRecords: [`192.168.1.9 ${name}`] })),
+      { clients: ['a', 'b'].map(name => ({ name, addresses: ['10.0.0.1'] })) },
     ])
       assert.equal((await call('/settings', wrong)).status, 400)
     assert.equal(await readFile(file, 'utf8'), text)
+    await call('/settings', { localRecords: ['192.168.1.9 nas.lan, printer.lan'] })
+    assert.equal(await lookUp('nas.lan'), '192.168.1.9')
     await call('/pause?minutes=5', {})
     assert.equal(await lookUp('ads.example'), '')
     await call('/pause?minutes=0', {})

@@ -35,11 +35,12 @@ export function ruleSources(settings: ResolverSettings, client?: Client): RuleSo
   }
 }
 
+export const isHostsLine = (line: string): boolean => isIpAddress(line.trim().split(/\s/)[0]!)
+
 function records({ records, localRecords }: ResolverSettings): ListSource[] {
   localRecords.forEach(requireAddressFirst)
   // Each reader gets all lines, so that it counts them as the user does.
-  const isHostsLine = (line: string): boolean => isIpAddress(line.trim().split(/\s/)[0]!)
-  const hostsLines = localRecords.map(line => (isHostsLine(line) ? line : ''))
+  const hostsLines = localRecords.map(line => (isHostsLine(line) ? line.replaceAll(',', ' ') : ''))
   const zoneLines = localRecords.map(line => (isHostsLine(line) ? '' : line.trim()))
   return [
     ...files('records', records),

@@ -299,6 +299,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
 
   test('the program of an administrator invites, changes a role, and removes only what it approves', async () => {
     await succeed('ada', `inxt network role ada administrator --data ${edgeData}`)
+    assert.match((await run('ada', 'inxt network role ada viewer')).stderr, /ada is the last administrator/)
     await succeed('bob', 'inxt key new doomed --site mysite')
     const program = `import * as inxt from 'inxt'
       const team = { network: await inxt.openNetwork('cdn.test') }

@@ -66,7 +66,9 @@ export async function publishFrom(page: Page, folder: string, name: string, mess
   await page.getByLabel('Message').fill(message)
   await page.locator('input[type=file]').setInputFiles(folder)
   await page.getByRole('button', { name: 'Show changes' }).click()
-  await page.getByRole('button', { name: 'Publish', exact: true }).click()
+  const publish = page.getByRole('button', { name: 'Publish', exact: true })
+  if (await publish.isDisabled()) await page.getByLabel(`${name} exists already`).check()
+  await publish.click()
   await page.getByRole('link', { name: `Go to ${name}` }).click()
   await page.getByText('edges store all of it').waitFor()
 }

@@ -130,7 +130,8 @@ function printDoubts({ doubts = [] }: Unpacked): void {
 async function confirmFile(unpacked: Unpacked, options: CommandOptions): Promise<void> {
   printDoubts(unpacked)
   // The notes on zones and sites are left for the report, so that they do not hide the advice.
-  if (unpacked.lostChanges !== undefined) await confirmOlderState({ ...unpacked, partnerNotes: [] }, options)
+  const mayBeOlder = unpacked.lostChanges !== undefined || Boolean(unpacked.doubts?.length)
+  if (mayBeOlder) await confirmOlderState({ ...unpacked, partnerNotes: [] }, options)
 }
 
 /** A script needs the option only to start the service, because nothing is served before that. */

@@ -50,7 +50,9 @@ const linesShown = 12
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
-const DropMx = () => <Check name="dropMx" label="Continue even if a name loses its mail server" />
+const DropMx = () => (
+  <Check name="dropMx" label="Continue even if a name loses its last MX record or its mail server" />
+)
 /** Types whose records can decide where mail arrives. */
 const mailTypes = ['MX', 'A', 'AAAA', 'ALIAS', 'CNAME', 'SITE', 'NS']
 const dropsMx = ({ dropMx }: FormValues): boolean => dropMx !== undefined

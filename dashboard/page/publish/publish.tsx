@@ -112,6 +112,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
       {plan && (
         <Plan
           plan={plan}
+          isNewSite={fixedName === undefined}
           fields={{ name: plan.name, folder: plan.folder, isEncrypted, makePublic, skipTrial, message }}
         />
       )}
@@ -149,6 +150,7 @@ const owners = {
 
 interface PlanProps {
   readonly plan: PlanOverview
+  readonly isNewSite: boolean
   /** Input for the action. */
   readonly fields: object
 }
@@ -158,7 +160,20 @@ interface Published {
   readonly url?: string
 }
 
-function Plan({ plan, fields }: PlanProps) {
+/** Returns what the publisher must confirm, because the form does not suggest it. */
+function surpriseOf({ plan, isNewSite }: PlanProps): string | undefined {
+  const replaced = plan.changes.filter(({ change }) => change !== 'added')
+  if (isNewSite && plan.ownership === 'yours' && replaced.length > 0)
+    return `${plan.name} exists already. Replace its live version.`
+  if (replaced.some(({ path, change }) => path === '_edges' && change === 'removed'))
+    return 'The live version limits its edges, and this one does not: see "More settings". Let all edges serve it.'
+  return undefined
+}
+
+function Plan(props: PlanProps) {
+  const { plan, fields } = props
+  const surprise = surpriseOf(props)
+  const [isConfirmed, setConfirmed] = useState(surprise === undefined)
   const onChange = useOnChange()
   const action = useAction()
   const { question } = action
@@ -219,9 +234,24 @@ function Plan({ plan, fields }: PlanProps) {
       )}
       <Warnings texts={notes.length > 0 ? [notes.join('\n')] : []} />
       <Warnings texts={plan.ruleNotes} />
+      {surprise && (
+        <label class="check">
+          <input
+            type="checkbox"
+            name="confirmed"
+            onChange={event => setConfirmed(event.currentTarget.checked)}
+          />{' '}
+          {surprise}
+        </label>
+      )}
       {plan.ownership !== 'taken' && (
         <p class="buttons">
-          <button type="button" class="main" disabled={action.isRunning} onClick={() => run('publish')}>
+          <button
+            type="button"
+            class="main"
+            disabled={action.isRunning || !isConfirmed}
+            onClick={() => run('publish')}
+          >
             Publish
           </button>
           <button type="button" disabled={action.isRunning} onClick={() => run('preview')}>

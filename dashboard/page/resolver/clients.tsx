@@ -61,7 +61,9 @@ function ClientForm({ client, all }: { readonly client?: Client; readonly all: r
     setServices([])
     setSchedules([])
   })
-  const remove = () => saveAll(all.filter(({ name }) => name !== client?.name))
+  const remove = () =>
+    confirm(`Remove ${client?.name} with its rules and schedules?`) &&
+    saveAll(all.filter(({ name }) => name !== client?.name))
   return (
     <section aria-label={client?.name ?? 'New client'}>
       <div class="heading">

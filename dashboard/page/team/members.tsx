@@ -126,6 +126,7 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         sites: siteOption(values),
         domains: wordsIn(values['domains']),
         allSites: values['reach'] === 'all',
+        shown: JSON.stringify([member.role, member.sites, member.domains]),
       })}
       command={values => ({
         command: 'network role',

@@ -83,7 +83,14 @@ export const memberOperations = {
     run: (input, { request }) => listChanges({ ...input, ...request }),
   }),
   'member.setRole': operation({
-    input: { member: name, role: v.picklist(roles), sites: names, domains: names, allSites: flag },
+    input: {
+      member: name,
+      role: v.picklist(roles),
+      sites: names,
+      domains: names,
+      allSites: flag,
+      shown: v.optional(v.string()),
+    },
     run({ allSites, ...input }, { request }) {
       const sites = (input.sites ?? input.domains) === undefined ? 'keep' : input.sites
       return setRole({ ...input, ...request, sites: allSites ? 'all' : sites })
