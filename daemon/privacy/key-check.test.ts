@@ -162,6 +162,9 @@ test('a caller can ask for a narrower view, and never for a wider one', async ()
   assert.deepEqual(await sitesOf(callerWith(ada.proof), account), new Set(['shop']))
   assert.deepEqual(await sitesOf(callerWith(proof), ada.account), new Set(['shop']))
   assert.deepEqual(await sitesOf(callerWith(), ada.account), new Set())
+  const other = newKey().account
+  change({ kind: 'key', account: other, name: 'blog', sites: ['blog'], domains: [], scopes: ['logs'] })
+  assert.deepEqual(await sitesOf(callerWith(proof), other), new Set())
 })
 
 test('a process with many keys offers its first and its newest ones', async t => {

@@ -1,4 +1,5 @@
-// The HTTP interface of the dashboard. On loopback, these routes need no sign-in; visitor-api.ts has the others.
+// The HTTP interface of the dashboard. On an open network, these routes need no sign-in; visitor-api.ts has the others.
+// On a private one, they show each visitor only what that visitor may see.
 //
 //   GET /                          the page; its other files have their names
 //   GET /network                   the edges in short
@@ -34,21 +35,17 @@ import { answerForDevnet } from './devnet-api.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
 import { PaymentAnswers } from './payments-api.ts'
+import { nobody } from './sign-in.ts'
 import { VisitorRoutes } from './visitor-api.ts'
 
 export type { Dashboard }
 
 const signInPaths = ['/sign-in/text', '/sign-in', '/do/join', '/wallet', '/sign-out']
-/** Routes that use the wallet of this machine, take a private key, or concern payments. */
-const localPaths = [
-  '/local-wallet',
-  '/sign-in/local',
-  '/sign-in/member',
-  '/account',
-  '/spending.csv',
-  '/earnings',
-  '/receipts',
-]
+/** Routes that use the wallet of this machine, or take a private key. */
+const localSignInPaths = ['/local-wallet', '/sign-in/local', '/sign-in/member']
+const localPaths = [...localSignInPaths, '/account', '/spending.csv', '/earnings', '/receipts']
+/** Routes whose answers every edge gives to unauthenticated clients too. */
+const publicPaths = ['/network', '/why']
 
 export function createDashboard(
   findNetwork: () => Promise<Network>,
@@ -84,12 +81,19 @@ export function createDashboard(
 
   const handle = async (request: IngressRequest): Promise<IngressResponse> => {
     const url = new URL(request.target, 'http://localhost')
-    if (!options.isTeamAddress || signInPaths.includes(url.pathname)) return answer(request, url)
-    const limitedMember = await visitor.requireMember(request)
-    if (localPaths.includes(url.pathname))
-      throw new Fault('access/denied', `${url.pathname} is not served at the address of a team.`)
-    // This process reads with the key of its edge.
-    return readAs(limitedMember, () => answer(request, url))
+    const { pathname } = url
+    if (signInPaths.includes(pathname)) return answer(request, url)
+    // This process reads with the key of its machine, which may see more than the visitor.
+    if (options.isTeamAddress) {
+      const limitedMember = await visitor.requireMember(request)
+      if (localPaths.includes(pathname))
+        throw new Fault('access/denied', `${pathname} is not served at the address of a team.`)
+      return readAs(limitedMember, () => answer(request, url))
+    }
+    if (localSignInPaths.includes(pathname) || files.has(pathname)) return answer(request, url)
+    const view = await visitor.viewOf(request)
+    const isRefused = view === nobody && !publicPaths.includes(pathname)
+    return readAs(isRefused ? await visitor.requireMember(request) : view, () => answer(request, url))
   }
 
   const answer = async (request: IngressRequest, url: URL): Promise<IngressResponse> => {

@@ -33,6 +33,9 @@ export const sharedMs = 1000
 /** How often a running request is rechecked. With `sharedMs`, it is aborted within 5 s of a removal. */
 const watchMs = 2000
 
+/** An account without any right, to which edges show only what is public. */
+export const nobody = `0x${'0'.repeat(40)}`
+
 export interface Visitor {
   /** In lower case. */
   readonly address: string
@@ -202,6 +205,19 @@ export class SignIn {
     const members = await this.#members(now, ageMaxMs)
     const { address } = await this.memberOf(authorization, now, sharedMs)
     return members?.rights?.get(address) ?? null
+  }
+
+  /**
+   * Returns the account whose view of a private network a request gets, or undefined for all that this machine may
+   * see. Refuses nothing, because a guest who is about to join must keep its session.
+   */
+  async viewOf(authorization: string | undefined, now: number): Promise<string | undefined> {
+    const visitor = this.#visitors.get(tokenIn(authorization))
+    if (visitor === undefined || now > visitor.expiresAt) return nobody
+    const { address, isLocal } = visitor
+    if (!isLocal && !(await this.#isMember(address, now, sharedMs).catch(withoutFault))) return nobody
+    const sites = this.#known?.members?.rights?.get(address)?.sites ?? 'all'
+    return sites === 'all' ? undefined : address
   }
 
   /**

@@ -57,6 +57,7 @@ export class VisitorRoutes implements AsyncDisposable {
   readonly #onAction: () => void
   readonly #actions: Readonly<Record<string, Action>>
   #isUnlocking = false
+  #isPrivate: boolean | undefined
 
   /** `onAction` is called after each action. */
   constructor(
@@ -86,6 +87,12 @@ export class VisitorRoutes implements AsyncDisposable {
     const { address } = await this.#signIn.memberOf(authorization, receivedAt, sharedMs)
     const rights = await this.#signIn.rightsOf(authorization, receivedAt, sharedMs)
     return rights?.sites === 'all' ? undefined : address
+  }
+
+  /** As `SignIn.viewOf`. Faults: config/*. */
+  async viewOf({ fields, receivedAt }: IngressRequest): Promise<string | undefined> {
+    this.#isPrivate ??= (await addressesOf(await findNetwork(this.#options))).builtIn !== undefined
+    return this.#isPrivate ? this.#signIn.viewOf(fieldValue(fields, 'authorization'), receivedAt) : undefined
   }
 
   /** Returns the key with which a request reads what a team keeps private. */

@@ -68,6 +68,19 @@ export function viewOfKeys(team: Team, keys: readonly Key[], delegatesOf: Delega
   }
 }
 
+/** Returns what both may see, for a caller that reads on behalf of another account. */
+export function commonView(caller: View, other: View): View {
+  const common = (field: 'accounts' | 'sites' | 'domains' | 'zones') =>
+    new Set(caller[field]).intersection(other[field])
+  return {
+    ...caller,
+    accounts: common('accounts'),
+    sites: common('sites'),
+    domains: common('domains'),
+    zones: common('zones'),
+  }
+}
+
 /** An invitation or a link for a device sees what it would give. */
 function reachOf(team: Team, account: string): Reach {
   const roster = team.people

@@ -19,7 +19,14 @@ import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { isSignedByKey } from '../../resolver/changes/change-key.ts'
-import { type DelegatesOf, type DomainKey, notForLimited, type View, viewOfKeys } from './caller-view.ts'
+import {
+  commonView,
+  type DelegatesOf,
+  type DomainKey,
+  notForLimited,
+  type View,
+  viewOfKeys,
+} from './caller-view.ts'
 
 export interface KeyCheckOptions {
   /** Returns undefined unless the network is a private team. */
@@ -108,7 +115,8 @@ export class KeyCheck {
     const keys = this.#needsNoKey(caller) ? undefined : await this.validKeysOf(caller)
     const own = keys && viewOfKeys(team(), keys, delegatesOf)
     const account = fieldValue(caller.fields, viewAsField)
-    return own ?? (account === undefined ? undefined : viewOfKeys(team(), [account], delegatesOf))
+    const asked = account === undefined ? undefined : viewOfKeys(team(), [account], delegatesOf)
+    return own && asked ? commonView(own, asked) : (own ?? asked)
   }
 
   /** Returns the caller's view if it fails the test, also with the newest changes. Faults: net/*. */

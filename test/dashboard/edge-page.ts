@@ -746,9 +746,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const link = new URL((await viewer.locator('a[href*="inxt-preview="]').getAttribute('href'))!)
     assert.equal((await fetchSite(edge, link.hostname, `/${link.search}`)).body.toString(), 'draft of shop')
     await inspect(viewer, 'versions')
-    const previewsOf = async (name: string, page?: Page): Promise<number> =>
+    const previewsOf = async (name: string, page: Page): Promise<number> =>
       JSON.parse(await (await send(page, 'GET', `/site?name=${name}`)).text()).previews.length
-    assert.deepEqual(await Promise.all([previewsOf('other', owner), previewsOf('shop')]), [1, 0])
+    assert.equal(await previewsOf('other', owner), 1)
+    assert.match(await (await send(undefined, 'GET', '/site?name=shop')).text(), /not signed in/)
     assert.match(await (await send(viewer, 'GET', '/site?name=other')).text(), /access\/denied/)
     assert.equal((await send(viewer, 'POST', '/folder')).status, 403)
     assert.equal(await refusalOf(viewer, { name: 'value.list', input: { site: 'shop' } }), 'access/denied')
