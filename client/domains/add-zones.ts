@@ -41,6 +41,7 @@ import {
   sessionOn,
 } from './own-domains.ts'
 import { keepOldDs } from './parent-zone.ts'
+import { previewImport } from './plan-import.ts'
 import { type ImportedZone, importRecords, notableChanges } from './read-export.ts'
 import { findReleasedZone, type ReleasedZone } from './released-zones.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
@@ -257,9 +258,21 @@ export class Addition {
     }
   }
 
-  async #import({ domain, zone, outcome, wanted }: Job): Promise<void> {
+  /** A dry run claims nothing, but must show the warnings that decide between the choices. */
+  async #preview({ domain, zone, outcome, wanted }: Job): Promise<void> {
+    if (zone === undefined) return
+    const { proxied, network } = this.#request
+    const isEdge = (server: string): boolean =>
+      network.edges.some(({ address }) => address === server) || server.endsWith(`.${network.suffix}`)
+    const plan = await previewImport(zone, { domain, label: wanted?.site?.label, proxied, isEdge })
+    outcome.changed = notableChanges({ ...zone, changed: plan.changed })
+    outcome.warnings = [...new Set([...outcome.warnings, ...plan.warnings])]
+  }
+
+  async #import(job: Job): Promise<void> {
+    const { domain, zone, outcome, wanted } = job
     const claimed = this.#own.get(domain)
-    if (claimed === undefined) return
+    if (claimed === undefined) return this.#preview(job)
     const session = await sessionOn(this.#chain, this.#request, claimed)
     const { log } = session.zone
     const isNew = wanted !== undefined

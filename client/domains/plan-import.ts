@@ -110,6 +110,19 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
   }
 }
 
+/** Plans the import into a domain that is not claimed yet. The names of new sites depend on the claim's token. */
+export function previewImport(
+  imported: ImportedZone,
+  choices: Pick<ImportChoices, 'domain' | 'label' | 'proxied' | 'isEdge'>,
+): Promise<ImportPlan> {
+  const place = async (site: OriginSite) => ({
+    ...site,
+    label: site.label.replace(/\w+$/, '…'),
+    isPublished: false,
+  })
+  return planImport(imported, { ...choices, token: '', sites: [], ca: undefined, place })
+}
+
 /** Makes those checks of an import that need no network. Faults: input/invalid, dns/drops-mail. */
 export function requireImportable(
   domain: string,
@@ -170,7 +183,6 @@ async function planOrigins(
       ? 'each origin needs a valid certificate for its hosts: use --ca for the origin certificates of Cloudflare, ' +
         'or --proxied origin-http for servers without TLS'
       : 'edges reach the origins without TLS, so others can read the requests in transit'
-  const open =
-    'the origins must accept connections from the edges, and their addresses are in the public files of the sites'
+  const open = 'the origins must accept connections from the edges'
   return { origins, warnings: sites.length > 0 ? [...warnings, unknown, open] : warnings }
 }
