@@ -32,6 +32,7 @@ import {
 import { checkStores, mayFailStores } from './check-stores.ts'
 import { forPublisher } from './edges.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
+import { checkHostRules } from './host-rules.ts'
 import { findUnnamed } from './named-edges.ts'
 import { affecting, leavingUnknown, summarise } from './verdict.ts'
 
@@ -50,14 +51,27 @@ export async function checkSite(options: NetworkCheckOptions, site: string): Pro
     ({ name }) => !hasFailed || [...targetKinds, 'edges', 'changes', 'chain'].includes(name),
   )
   const behindPages = hasFailed ? notApplicable : await checkBehindPages(options, ofNetwork)
-  return [...own.map(result => affecting('readers', result)), ...shown, ...behindPages]
+  return [
+    ...own.map(result => affecting('readers', result)),
+    ...shown,
+    ...behindPages,
+    ...(await checkRules(options, ofNetwork)),
+  ]
 }
 
 /** Checks the network, or the domain in `options`, together with the stores and functions of the visited sites. */
 export async function checkWithSites(options: NetworkCheckOptions): Promise<CheckResult[]> {
   const ofNetwork = await checkNetwork(options)
   const isNeeded = options.domain !== undefined || ofNetwork.reports.some(mayFailStores)
-  return [...ofNetwork.checks, ...(isNeeded ? await checkBehindPages(options, ofNetwork) : nothingFound)]
+  const behindPages = isNeeded ? await checkBehindPages(options, ofNetwork) : nothingFound
+  return [...ofNetwork.checks, ...behindPages, ...(await checkRules(options, ofNetwork))]
+}
+
+async function checkRules({ chain }: NetworkCheckOptions, { reports, sites }: NetworkCheck): Promise<Checks> {
+  if (isFault(chain)) return notApplicable
+  const live = reports.flatMap(({ edge, status }) => (status ? edge : []))
+  const results = await Promise.all(sites.map(site => checkHostRules(chain, live, site)))
+  return orElse(results.flat(), nothingFound)
 }
 
 /** Checks what a static start page does not need. */

@@ -6,9 +6,11 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
+import { readDomainStates } from '../domains/domain-states.ts'
 import { sitesByName } from '../domains/early-certificates.ts'
 import { hostOf } from '../domains/guard-domain.ts'
 import { openZone } from '../domains/open-zone.ts'
+import { ownDomainsIn } from '../domains/own-domains.ts'
 import { fileOnChain, servedRecords } from '../domains/served-records.ts'
 import { domainsClaimedBy } from '../edges/account-lists.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
@@ -123,6 +125,25 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
     .slice(0, domainsMax)
     .map(({ name, token, owner, isAdded }) => ({ domain: name, claims: [{ token, owner, isAdded, site }] }))
   return { sites: [site], domains, domainCount: own.length, areDomainsUnknown: all === undefined }
+}
+
+/** Returns every host of the wallet's domains that shows the site, also by a SITE record. Faults of the chain. */
+export async function hostsShowing(chain: OpenChain, site: string) {
+  const team = await readTeam(chain.rpc, chain.addresses)
+  const domains = await ownDomainsIn(chain, team, (await chain.usedWallet()).address.toLowerCase())
+  const claims = domains.map(({ claim }) => claim)
+  const states = await readDomainStates(chain.edges, claims).catch(withoutFault)
+  let isComplete = team?.isPartial !== true
+  const hosts = await inBatches(domains, async claimed => {
+    const { claim, label } = claimed
+    if (label !== site && states?.get(claim.name)?.sites?.includes(site) === false) return []
+    const sets = await readSets(chain, claimed).catch(withoutFault)
+    isComplete &&= sets !== undefined
+    return [...sitesByName(claim.name, sets ?? [])].flatMap(([name, shown = label]) =>
+      shown === site ? hostOf(name, claim.name) : [],
+    )
+  })
+  return { hosts: hosts.flat(), isComplete }
 }
 
 /** Faults of the chain. */

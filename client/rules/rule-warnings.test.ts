@@ -4,9 +4,8 @@ import { ruleWarnings } from './rule-warnings.ts'
 import { hostsOutside } from './unknown-hosts.ts'
 
 test('an unknown method gets a warning', () => {
-  const site = { host: 'shop.inxt', isTeam: true, others: [] }
   assert.deepEqual(
-    [...ruleWarnings({ action: 'block', when: { methods: ['PSOT', 'POST', 'PROPFIND'] } }, site)],
+    [...ruleWarnings({ action: 'block', when: { methods: ['PSOT', 'POST', 'PROPFIND'] } }, [])],
     ['PSOT is not a common HTTP method: check its spelling.'],
   )
 })

@@ -5,30 +5,20 @@ import {
   conditionNames,
   conditionTraits,
   isProtective,
-  ruleTraits,
   type SiteRule,
   skipsAction,
 } from '../../edge/rules/site-rule.ts'
 import { ruleSummary } from './describe-rule.ts'
 import { appliesToAllOf } from './lost-protection.ts'
+import { isForInsiders } from './open-hosts.ts'
 
-interface SiteFacts {
-  /** The site's host below the suffix. */
-  readonly host: string
-  readonly isTeam: boolean
-  readonly others: readonly { readonly id: string; readonly rule: SiteRule }[]
-}
-
-export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFacts): Generator<string> {
+export function* ruleWarnings(
+  rule: SiteRule,
+  others: readonly { readonly id: string; readonly rule: SiteRule }[],
+): Generator<string> {
   const { action, when, unless } = rule
-  const isForInsiders = ruleTraits[action].needsLogin || (action === 'block' && unless?.addresses)
   for (const text of methodWarnings([...(when?.methods ?? []), ...(unless?.methods ?? [])])) yield `${text}.`
-  if (isForInsiders) {
-    if (when?.hosts?.includes(host) === false)
-      yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`
-    if (!isTeam) yield 'On this network, anyone can still read the published files by their CID.'
-  }
-  if (isForInsiders && conditionNames.some(name => unless?.[name] && conditionTraits[name].isGuessable))
+  if (isForInsiders(rule) && conditionNames.some(name => unless?.[name] && conditionTraits[name].isGuessable))
     yield 'Visitors choose their query and user agent, so everybody who knows the exception can pass.'
   if (action === 'limit' && rule.statuses?.some(status => status.startsWith('5')))
     yield 'The rule counts server errors, so an outage of the site can ban ordinary visitors.'

@@ -9,11 +9,11 @@ import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { isInForce, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
-import { keepsPrivate } from '../publish/preview-links.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
 import { warnOfOldCountries } from './old-countries.ts'
+import { findOpenHosts, protectsSomeHosts, readSiteHosts, settleHosts } from './open-hosts.ts'
 import { isSameRule, requirePasswordExpires, secretFor, secretPrefix } from './password-rules.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { type RuleEdges, withRuleEdges } from './rule-edges.ts'
@@ -87,6 +87,8 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
     await warnOfOldCountries(request, live)
     for (const what of new Set(live.flatMap(rule => ruleMistake(rule)?.what ?? [])))
       request.onWarning?.(`Replace a rule that does not work: ${what}.`)
+    for (const { what, hint } of await findOpenHosts(chain, name, changes))
+      request.onWarning?.(`${what}. ${hint}`)
     return {
       rules: inForce(changes).map(({ id, at, by, rule }) => ({
         id,
@@ -109,8 +111,7 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
  */
 export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const { onWarning } = request
-  const rule = completeRule(request)
-  const summary = ruleSummary(rule)
+  let rule = completeRule(request)
   return withRuleEdges(request, 'manage', async (edges, name, chain) => {
     if (edges.blocking && !request.allowEarlierEdges)
       throw new Fault('rule/unsupported', edges.blocking.what, {
@@ -118,7 +119,15 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
         terminalHint: 'Or accept that with --allow-earlier-edges.',
       })
     const present = inForce((await edges.read()).changes)
-    const same = present.find(one => isSameRule(one.rule, rule))
+    const host = `${name}.${request.network.suffix}`
+    const findSame = () => present.find(one => isSameRule(one.rule, rule))
+    // A leaked password can be changed without a decision about the hosts of its rule.
+    if (protectsSomeHosts(rule, host) && !findSame() && !ruleMistake(rule)) {
+      const rules = present.map(one => one.rule)
+      rule = checkRule(settleHosts(rule, await readSiteHosts(chain, name), rules))
+    }
+    const summary = ruleSummary(rule)
+    const same = findSame()
     const mistake = ruleMistake(rule)?.what
     if (mistake && same === undefined) throw new Fault('input/invalid', mistake)
     if (mistake) onWarning?.(`Replace a rule that does not work: ${mistake}.`)
@@ -129,7 +138,6 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
     }
-    const host = `${name}.${request.network.suffix}`
     if (rule.action === 'auth' && !request.skipTrial) {
       const page = pageOfRule(rule, host)
       const answers = await edges.testSignIn({ url: rule.url, ...page })
@@ -149,8 +157,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       for (const one of sharing) onWarning?.(`The new password replaces that of rule ${one.id}.`)
     }
     const others = present.filter(one => one !== same)
-    for (const text of ruleWarnings(rule, { host, isTeam: await keepsPrivate(chain), others }))
-      onWarning?.(text)
+    for (const text of ruleWarnings(rule, others)) onWarning?.(text)
     if (onWarning) for (const text of await findUnknownHosts(rule, chain, name)) onWarning(text)
     await warnOfOldCountries(request, [rule])
     const sign = () => edges.sign({ id: newRuleId(), at: Date.now(), summary, rule })

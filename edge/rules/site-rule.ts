@@ -9,6 +9,8 @@ export const ruleLimits = {
   rulesMax: 500,
   /** Hosts, paths, query parameters, user agents and header fields in all rules of a site. */
   patternsMax: 2000,
+  /** Hosts in one list. */
+  hostsMax: 50,
   /** Paths in one list. */
   pathsMax: 20,
   pathLengthMax: 500,
@@ -83,7 +85,7 @@ export const network = v.pipe(
 const conditions = fields({
   hosts: anyOf(
     text(/^(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63}){0,20}$/, 'a host name in lower case'),
-    50,
+    ruleLimits.hostsMax,
     'Host names. `*.example.com` matches every host below example.com.',
   ),
   paths: anyOf(line(ruleLimits.pathLengthMax), ruleLimits.pathsMax, 'Path patterns, such as `/admin/*`.'),

@@ -38,6 +38,8 @@ import { hostingApi } from '../../services/hosting/api.ts'
 import { type Application, applicationFile } from '../../services/hosting/application.ts'
 import { monitoringApi } from '../../services/monitoring/api.ts'
 import { until } from '../harness/processes.ts'
+import { describeLimitedDashboard } from './limited-dashboard.ts'
+import { describeProtectedHosts } from './protected-hosts.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 import { describeTeamRecords } from './team-records.ts'
 import { describeTeamKeys } from './team-zone-keys.ts'
@@ -51,6 +53,7 @@ describe('operations of the dashboard', () => {
   let team: TeamNetwork
   let network: Network
   let [ada, ben, cleo, dora] = [] as unknown as [Wallet, Wallet, Wallet, Wallet]
+  let admit: (name: string) => Promise<Wallet>
   const asAda = () => ({ network, openWallet: async () => ada })
 
   /** Ada uses the page unless another wallet is given, and answers each question with no. */
@@ -78,7 +81,7 @@ describe('operations of the dashboard', () => {
     for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(team.folder, 'ada')
     network = { ...(await findEdges({ data })), walletFile: devNull }
     const { rpc, addresses } = stack.use(await openChainFor({ data }))
-    const admit = async (name: string): Promise<Wallet> => {
+    admit = async name => {
       const key = { privateKey: newPrivateKey() }
       const wallet = await createWallet({ rpc, chainId: addresses.chainId, key })
       await new Members(wallet, addresses).join(wallet, parseInvitation(team.invitation), 'publisher', name)
@@ -465,7 +468,20 @@ describe('operations of the dashboard', () => {
     )
   })
 
+  test('the check of an import shows the warnings that decide between the choices', async () => {
+    const files = [
+      upload('proxied.test.zone', 'www.proxied.test. 1 IN A 192.0.2.4 ; cf_tags=cf-proxied:true\n'),
+    ]
+    const { domains } = await perform('domain.addFiles', { files, proxied: 'origin-http', dryRun: true })
+    const { status, warnings, changed } = domains[0]!
+    assert.equal(status, 'ready')
+    assert.match(warnings.join('\n'), /firewall and Access logins.*\n.*without TLS/)
+    assert.ok(changed.includes('the new site proxied-test-… forwards www to http://192.0.2.4'), `${changed}`)
+  })
+
   describeTeamRecords(() => team)
+  describeProtectedHosts(() => team)
+  describeLimitedDashboard(() => ({ team, administrator: ada, admit }))
 })
 
 test('the result of a removal says that the copies of a silent edge are lost', async () => {
