@@ -374,7 +374,7 @@ describe('an unauthenticated client at a private network', () => {
     const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }
     await using dashboard = dashboardOfEdge(options, (await edgeSettings(options)).settings, checkServer)
     const site = await answerOf(dashboard.handler, '127.0.0.1', '/site?name=open')
-    assert.deepEqual([site.status, JSON.parse(site.text).previews], [200, []], site.text)
+    assert.equal(JSON.parse(site.text).code, 'wallet/refused', site.text)
     assert.ok(!site.text.includes(marker))
   })
 
