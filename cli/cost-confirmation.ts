@@ -141,14 +141,16 @@ export function askerAtTerminal(options: ConsentOptions & AccountOptions): Ask<C
   return isAttended() && !options.yes && !options.print ? askerFor(options) : undefined
 }
 
-export async function askYesOrNo(question: string): Promise<boolean> {
+export async function askYesOrNo(question: string, hasDefault = true): Promise<boolean> {
   using _ = pauseStatusLine()
   using input = createInterface({ input: process.stdin, output: process.stderr })
-  const answer = await input.question(`${question} [y/N] `).catch(error => {
+  const answer = await input.question(`${question} ${hasDefault ? '[y/N]' : '[y/n]'} `).catch(error => {
     // Ctrl-C or Ctrl-D.
     if (error.name !== 'AbortError') throw error
     process.stderr.write('\n')
     throw new Fault('input/declined', 'The command was cancelled.')
   })
+  input.close()
+  if (!hasDefault && !/^(y(es)?|no?)$/i.test(answer.trim())) return await askYesOrNo(question, false)
   return /^y(es)?$/i.test(answer.trim())
 }

@@ -3,7 +3,8 @@
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { setTimeout } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
+import type { Leftovers } from '../client/gate/leftover-files.ts'
 import type { BuildOutput } from '../client/project/build-output.ts'
 import { extendLock } from '../client/project/output-lock.ts'
 import { printBuildNote } from './build-note.ts'
@@ -16,6 +17,10 @@ export class PendingBuild {
   /** Resolves when the latest step has ended: the preparation of the folder, or a command. */
   #step: Promise<unknown> | undefined
   #interrupted: Promise<void> | undefined
+
+  get leftovers(): Leftovers | undefined {
+    return this.#output?.leftovers
+  }
 
   /** Fault build/failed. */
   async begin(output: BuildOutput, handlesSignals: boolean): Promise<void> {
@@ -30,15 +35,17 @@ export class PendingBuild {
     try {
       return await step
     } finally {
-      await this.#interrupted
+      await this.#handleSignals()
     }
   }
 
   /**
-   * Returns the exit code and the signal. `child` must have a pipe as its fourth descriptor: the programs that a shell
+   * Returns the exit code and the signal. The child must have a pipe as its fourth descriptor: the programs that a shell
    * starts inherit it, so it closes when they have ended too.
    */
-  async awaitCommand(child: ChildProcess): Promise<unknown[]> {
+  async runCommand(start: () => ChildProcess): Promise<unknown[]> {
+    await this.#handleSignals()
+    const child = start()
     this.#step = new Promise(resolve => child.on('close', resolve))
     try {
       const [result, unlock] = await Promise.all([
@@ -55,13 +62,24 @@ export class PendingBuild {
   }
 
   /** Only the first call has an effect. */
-  async settle(how: 'keep' | 'undo' | 'release'): Promise<void> {
+  async settle(how: 'keep' | 'undo' | 'merge' | 'release'): Promise<void> {
+    await this.during(this.#settle(how))
+    for (const signal of signals) process.off(signal, this.#interrupt)
+  }
+
+  async #settle(how: Parameters<PendingBuild['settle']>[0]): Promise<void> {
     const output = this.#output
     this.#output = undefined
-    for (const signal of signals) process.off(signal, this.#interrupt)
     await output?.[how]().catch(error =>
       printBuildNote(`the next build will restore the output folder: ${error}`),
     )
+  }
+
+  /** A signal that came while files were moved is read in the event loop's next poll, which lies between two turns. */
+  async #handleSignals(): Promise<void> {
+    await setImmediate()
+    await setImmediate()
+    await this.#interrupted
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,7 +92,7 @@ export class PendingBuild {
     const ended = Promise.race([this.#step?.then(() => true), setTimeout(endingMs, false)])
     this.#interrupted = ended.then(async hasEnded => {
       // Otherwise the next build puts the files back.
-      if (hasEnded) await this.settle('undo')
+      if (hasEnded) await this.#settle('undo')
       process.kill(process.pid, signal)
     })
   }

@@ -9,6 +9,7 @@ import { lockOwner } from '../base/io/folder-lock.ts'
 import { poll } from '../base/io/poll.ts'
 import { write } from '../client/gate/testing-repository.ts'
 import { recordFolder } from '../client/project/build-record.ts'
+import { writesWholeOutput } from '../client/project/plan-build.ts'
 import { Project } from '../client/project/project.ts'
 import { PendingBuild } from './pending-build.ts'
 import { runBuild } from './run-build.ts'
@@ -126,6 +127,45 @@ test('after Ctrl-C, the files come back when the last step of the build has ende
   process.kill(-child.pid!, 'SIGINT')
   assert.deepEqual(await once(child, 'close'), [null, 'SIGINT'])
   assert.deepEqual(await contents(), ['index.html old\n', 'menu.pdf by hand'])
+})
+
+test('after Ctrl-C during the emptying, the files come back and no build starts', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-emptying-')))
+  t.after(() => rm(top, { recursive: true }))
+  write(top, { 'dist/index.html': 'old' })
+  const publication = `
+    import fs from 'node:fs'
+    import { syncBuiltinESMExports } from 'node:module'
+    import { Project } from '${import.meta.resolve('../client/project/project.ts')}'
+    import { runBuild } from '${import.meta.resolve('./run-build.ts')}'
+    const { renameSync } = fs
+    fs.renameSync = (from, to) => {
+      renameSync(from, to)
+      if (to.endsWith('before/index.html')) process.kill(process.pid, 'SIGINT')
+    }
+    syncBuiltinESMExports()
+    await runBuild(await Project.open('.'), 'touch started', { folder: 'dist' })`
+  const env = { ...process.env, XDG_CACHE_HOME: top }
+  const child = spawn(process.execPath, ['--input-type=module', '-e', publication], { cwd: top, env })
+  assert.deepEqual(await once(child, 'close'), [null, 'SIGINT'])
+  assert.deepEqual(
+    (await readdir(top, { recursive: true })).filter(path => !path.startsWith('inxt')),
+    ['dist', 'dist/index.html'],
+  )
+})
+
+test('only a command that ends with its generator is known to write the whole output', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-whole-')))
+  t.after(() => rm(top, { recursive: true }))
+  const scripts = { build: 'npm run css && hugo --minify', all: 'hugo && make pdf' }
+  write(top, { 'hugo.toml': 'title = "Shop"', 'package.json': JSON.stringify({ scripts }) })
+  const project = await Project.open(top)
+  const whole = ['hugo', 'cd "site" && hugo --gc;', 'npm run build']
+  const others = ['make', 'sh build.sh', 'hugo && make pdf', 'hugo\nmake pdf', 'npm run all']
+  assert.deepEqual(
+    [...whole, ...others].filter(command => writesWholeOutput(project, command)),
+    whole,
+  )
 })
 
 test('a complete build is undone unless its version is published, also after Ctrl-C', async t => {

@@ -14,7 +14,13 @@ import type { Deployment } from '../client/project/build-variables.ts'
 import { environmentOf as buildEnvironmentOf } from '../client/project/folder-request.ts'
 import { lockOutput } from '../client/project/output-lock.ts'
 import { packageManagerOf } from '../client/project/package-manager.ts'
-import { type BuildPlan, isKnownOutput, planBuild, prerequisitesOf } from '../client/project/plan-build.ts'
+import {
+  type BuildPlan,
+  isKnownOutput,
+  planBuild,
+  prerequisitesOf,
+  writesWholeOutput,
+} from '../client/project/plan-build.ts'
 import type { Project } from '../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
 import { pathWithin } from '../client/project/site-draft.ts'
@@ -45,7 +51,7 @@ export async function runBuild(project: Project, command: string, options: Build
       'Install the packages yourself, and run this command again.',
     ])
   }
-  const output = outputOf(project, options)
+  const output = outputOf(project, command, options)
   const unlock = output && (await lockOutput(output.folder, printBuildNote))
   using stack = new DisposableStack()
   // A publication still has to read the output.
@@ -56,7 +62,7 @@ export async function runBuild(project: Project, command: string, options: Build
   const startedAt = Date.now() - tickMs
   await runPlan(project, command, plan, output && !project.target.isWatched ? pending : undefined)
   project.isFresh = true
-  const actual = outputOf(project, options)
+  const actual = outputOf(project, command, options)
   if (actual?.folder !== output?.folder) {
     await actual?.adopt(startedAt)
     await pending.settle('release')
@@ -64,7 +70,7 @@ export async function runBuild(project: Project, command: string, options: Build
   await own.settle('keep')
 }
 
-function outputOf(project: Project, options: BuildOptions): BuildOutput | undefined {
+function outputOf(project: Project, command: string, options: BuildOptions): BuildOutput | undefined {
   const named = project.outputFolder(options.folder)
   if (named === undefined) return undefined
   const folder = realFolder(named)
@@ -76,6 +82,7 @@ function outputOf(project: Project, options: BuildOptions): BuildOutput | undefi
     // The target of a link must stay, and a folder outside the project may have its own owner.
     isRemovable: usual !== undefined && pathWithin(base, folder) === usual,
     isKept: Boolean(project.target.isWatched || options.keepOutput),
+    mayBeIncremental: options.keepOutput === undefined && !writesWholeOutput(project, command),
     env: project.target.env ?? (project.target.isPreview ? buildEnvironmentOf(project) : undefined),
     onNote: printBuildNote,
   })
@@ -141,8 +148,8 @@ async function run(
   const prompt = `${relative('.', cwd)} $`.trim()
   process.stderr.write(`\n  ${printableLines(`${prompt} ${command}`)}\n`)
   const stdio: StdioOptions = ['ignore', process.stderr, process.stderr, pending ? 'pipe' : 'ignore']
-  const child = spawn(command, { shell: true, cwd, env, stdio })
-  const [code, signal] = await (pending?.awaitCommand(child) ?? once(child, 'exit'))
+  const start = () => spawn(command, { shell: true, cwd, env, stdio })
+  const [code, signal] = await (pending?.runCommand(start) ?? once(start(), 'exit'))
   if (code === 0) return
   const missing = code === notFound ? missingProgram(command, env) : undefined
   if (missing === undefined) {

@@ -141,7 +141,11 @@ class Month {
     {
       await using pending = new PendingBuild()
       const command = `${build} && ${this.#saving()} && ${end}`
-      const building = runBuild(await Project.open(folder, {}), command, { folder: output, pending })
+      const building = runBuild(await Project.open(folder, {}), command, {
+        folder: output,
+        keepOutput: false,
+        pending,
+      })
       await (end === 'true' ? building : assert.rejects(building, { code: 'build/failed' }))
     }
     assert.deepEqual(filesIn(output), before)
@@ -166,11 +170,15 @@ class Month {
   async start(clone: Clone, pending?: PendingBuild): Promise<() => Promise<void>> {
     const { folder } = clone
     const began = { startedAt: this.#now(), liveBeforeBuild: this.#live.contenthash }
-    await runBuild(await Project.open(folder, {}), build, { folder: join(folder, 'dist'), pending })
+    await runBuild(await Project.open(folder, {}), build, {
+      folder: join(folder, 'dist'),
+      keepOutput: false,
+      pending,
+    })
     return async () => {
       Object.assign(process.env, clone.variables)
       try {
-        await this.#finish(clone, began)
+        await this.#finish(clone, began, pending)
       } finally {
         for (const name in clone.variables) delete process.env[name]
       }
@@ -187,7 +195,11 @@ class Month {
     if (isStopped) assert.deepEqual(filesIn(output), before)
   }
 
-  async #finish(clone: Clone, began: { startedAt: number; liveBeforeBuild: string }): Promise<void> {
+  async #finish(
+    clone: Clone,
+    began: { startedAt: number; liveBeforeBuild: string },
+    pending?: PendingBuild,
+  ): Promise<void> {
     const { folder } = clone
     const output = join(folder, 'dist')
     const [files, changes, live] = [filesIn(output), changesIn(clone), this.#live]
@@ -202,7 +214,9 @@ class Month {
     const lost = live.changes.filter(change => !changes.includes(change) && !clone.seen.has(change))
     if (this.#withdrawn.has(version.commit)) lost.push('the rollback')
     try {
-      const flaws = await inspectFolder(output, await scanFolder(output, {}), {})
+      const flaws = await inspectFolder(output, await scanFolder(output, {}), {
+        leftovers: pending?.leftovers,
+      })
       const older = await findOlderCommit(site, { ...version, ...began }, folder)
       await passGate([...flaws, ...older], { onWarning: assert.fail })
     } catch (error) {
@@ -351,7 +365,6 @@ test('for a month, each live version is a clean build, only losses are stopped, 
     const [one, other] = random.next() < 0.5 ? month.people : month.people.toReversed()
     await t.test(`working day ${day}, ${month.service}: ${name}`, async () => {
       month.git(one!, 'pull --rebase')
-      // In a folder that INXT has never built, any file may be live, and stops one publication.
       if (existsSync(join(one!.folder, 'dist'))) month.save(one!, day % 2 === 0 ? 'index.html' : undefined)
       await month.buildInVain(one!, day % 3 === 0 ? 'false' : 'true')
       await days[name!]!(month, one!, other!)

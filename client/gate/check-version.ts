@@ -11,6 +11,7 @@ import { versionFiles } from '../smoke-test/version-files.ts'
 import { allowedPatterns } from './exceptions.ts'
 import type { Flaw } from './flaw.ts'
 import { type Finding, type GateOptions, passGate, withoutAllowed } from './gate.ts'
+import { IncrementalQuestion } from './leftover-files.ts'
 import { type LiveSite, liveContenthash, liveHistoryOf } from './live-site.ts'
 import { findMissingIgnored } from './missing-ignored.ts'
 import { type CommitOptions, commitOf, findOlderCommit, type NextCommit } from './older-commit.ts'
@@ -22,7 +23,6 @@ interface Version {
   readonly root: CID
   readonly get: GetBlock
   readonly flaws?: readonly Flaw[] | undefined
-  readonly isDryRun?: boolean
 }
 
 const lookupsAtOnce = 16
@@ -36,7 +36,8 @@ export async function checkFiles(
 ): Promise<void> {
   const findings = await compareFiles(site, next, isLive, options)
   if (isLive) findings.push(...(await compareIgnored(site, next, options)))
-  if (isLive && !next.isDryRun) for (const { loss } of next.flaws ?? []) await loss?.forget()
+  const lost = findings.flatMap(finding => ('isLoss' in finding && finding.paths) || [])
+  if (lost.length > 0) throw new IncrementalQuestion(lost)
   await passGate(findings, options)
 }
 
@@ -86,12 +87,12 @@ async function compareFiles(
   const flaws = (next.flaws ?? []).flatMap(flaw => withoutAllowed(flaw, allow) ?? [])
   if (flaws.length === 0 && !lacksStartPage) return []
   const root = await liveRootOf(site)
-  if (root === undefined) return flaws.filter(({ loss }) => !loss)
+  if (root === undefined) return flaws.filter(({ isLoss, isCertain }) => !isLoss || isCertain)
   // An encrypted site hides its paths, so nobody can tell whether a flaw is new.
   if ((await isEncrypted(next.root, next.get)) && (await isEncrypted(root, site.get)))
-    return flaws.map(flaw => ({ ...flaw, isWarning: !flaw.isCertain && !(flaw.loss && isLive) }))
+    return flaws.map(flaw => ({ ...flaw, isWarning: !flaw.isCertain }))
   const live = versionFiles(site.get, root)
-  const findings = (await Promise.all(flaws.map(flaw => splitByLive(flaw, live, isLive)))).flat()
+  const findings = (await Promise.all(flaws.map(flaw => splitByLive(flaw, live)))).flat()
   if (lacksStartPage && (await answers(live)))
     findings.push({
       check: 'no-start-page',
@@ -128,7 +129,7 @@ async function liveRootOf({ edges, name, rights }: LiveSite): Promise<CID | unde
 }
 
 /** Turns the part of a flaw that is live already into a warning. What cannot be read counts as new. */
-async function splitByLive(flaw: Flaw, live: VersionFiles, goesLive: boolean): Promise<Finding[]> {
+async function splitByLive(flaw: Flaw, live: VersionFiles): Promise<Finding[]> {
   const isLive = (path: string) => flaw.isIn(live, path).catch(withoutFault)
   const advice = `The same is true of the live version. ${flaw.advice}`
   const warning = { ...flaw, advice, isWarning: true }
@@ -137,8 +138,7 @@ async function splitByLive(flaw: Flaw, live: VersionFiles, goesLive: boolean): P
   const areLive: (boolean | undefined)[] = []
   for (let i = 0; i < paths.length; i += lookupsAtOnce)
     areLive.push(...(await Promise.all(paths.slice(i, i + lookupsAtOnce).map(isLive))))
-  if (flaw.loss)
-    return [{ ...flaw, isWarning: !goesLive, paths: paths.filter((_, i) => areLive[i] !== false) }]
+  if (flaw.isLoss) return [{ ...flaw, paths: paths.filter((_, i) => areLive[i] !== false) }]
   return [
     { ...warning, paths: paths.filter((_, i) => areLive[i]) },
     { ...flaw, paths: paths.filter((_, i) => !areLive[i]) },

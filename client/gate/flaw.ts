@@ -8,8 +8,8 @@ export interface Flaw extends Finding {
   readonly isIn: (live: VersionFiles, path: string) => Promise<boolean>
   /** Set if it stops an encrypted site too, whose live version cannot be compared. */
   readonly isCertain?: boolean
-  /** Set if the version lacks the paths. That matters only for those that are live, and only until `forget`. */
-  readonly loss?: { readonly forget: () => Promise<void> }
+  /** Set if the version lacks the paths. That matters only for those that are live. */
+  readonly isLoss?: boolean
 }
 
 /** Lets a flaw find its files also under their encrypted paths, which stay the same while a file does. */

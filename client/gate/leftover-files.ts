@@ -1,58 +1,114 @@
-// Finds what a build has taken out of its output folder, and would thus be missing from the site.
+// Judges what a build has not written into its output folder (docs/reference/builds.md#the-output-folder).
 
 import { existsSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { dirname, relative } from 'node:path'
+import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
+import { printableText } from '../../base/text/printable-text.ts'
 import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
-import { readBuildRecord, stampOf, writeBuildRecord } from '../project/build-record.ts'
+import { privateFolder } from '../../content/private-files.ts'
+import { isHashed, viteHashOf } from '../../edge/sites/file-cache-control.ts'
+import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
+import { readBuildRecord } from '../project/build-record.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 import { referredAmong } from './referred-files.ts'
 
-/** Also records the files of this version that no build wrote, because only those can go live by hand. */
-export async function findLeftovers(folder: string, scan: FolderScan): Promise<Flaw[]> {
-  const record = await readBuildRecord(folder)
-  if (record.placed === undefined) return []
-  const { aside, undoneAt } = record
-  if (aside !== undefined && existsSync(aside))
-    return withoutBuild('has not finished', `move ${relative('.', aside)} away, which has its earlier files`)
-  const isOld = ({ content, source }: ScannedFile) =>
-    content || Math.floor(statSync(source).ctimeMs) <= undoneAt!
-  if (undoneAt !== undefined && [...scan.files.values()].every(isOld))
-    return withoutBuild('was undone after a dry run or a failure', 'build it yourself')
-  const built = new Set(record.files.map(({ path }) => path))
-  const removed = new Set(record.removed?.filter(path => !scan.files.has(path)))
-  const paths = record.placed.filter(path => removed.has(path))
-  const unbuilt = [...scan.files.keys()].filter(path => !built.has(path))
-  const present = record.placed.filter(path => stampOf(join(folder, path)) !== undefined)
-  const placed = [...new Set([...unbuilt, ...present])]
-  await writeBuildRecord(folder, { ...record, placed: [...placed, ...paths] })
+/** Files that the build of this command has not written. */
+export interface Leftovers {
+  /** Files that the output had before. */
+  readonly removed: readonly string[]
+  /** Removed files that an incremental build may have skipped. */
+  readonly unexplained: readonly string[]
+  /** Files that stay in a committed output, although git does not track them. */
+  readonly untracked: readonly string[]
+  /** Files of a kept output whose newer versions were undone. */
+  readonly outdated: readonly string[]
+}
+
+const lossText = 'The site would lose files that the build has not written again'
+const lossAdvice =
+  'If the build relies on its earlier output, add "keepOutput": true to inxt.json: all files in that folder then ' +
+  'stay, and are published. If it writes the whole site each time, add "keepOutput": false.'
+
+/** Stops a version until `inxt.json` says whether its build is incremental. */
+export class IncrementalQuestion extends Fault {
+  constructor(paths: readonly string[]) {
+    super('publish/stopped', printableText(`${lossText}: ${listed(paths)}`), {
+      meaning: 'The build started with an empty output folder. If it is incremental, it has skipped them.',
+      hint: lossAdvice,
+    })
+  }
+}
+
+const check = 'leftover-files'
+const never = async () => false
+
+/** `leftovers` is undefined if this command has not built the folder. */
+export async function findLeftovers(
+  folder: string,
+  scan: FolderScan,
+  leftovers?: Leftovers,
+): Promise<Flaw[]> {
+  if (leftovers === undefined) return findAbandonedBuild(folder, scan)
+  const { removed, unexplained, untracked, outdated } = leftovers
+  const referred = await referredAmong(
+    removed.filter(path => !scan.files.has(path)),
+    scan,
+  )
+  // Every change renames a file with a content hash.
+  const isRenamed = (path: string) => isHashed(path.split('/')) || viteHashOf(path) !== undefined
+  // A site must not start without its scripts either.
+  const needed = new Set(referred.filter(path => !path.endsWith('.html')))
+  const loss = { check, what: lossText, advice: lossAdvice, isLoss: true } as const
   const flaws: Flaw[] = [
+    { ...loss, paths: unexplained.filter(path => !needed.has(path) && !isRenamed(path)), isIn: mayHave },
+    { ...loss, paths: unexplained.filter(path => needed.has(path)), isIn: async () => true, isCertain: true },
     {
-      check: 'leftover-files',
-      what: 'The version refers to files that the build has not written',
-      paths: await referredAmong([...removed], scan),
-      advice:
-        'Every build starts with an empty output folder. If yours relies on earlier output, add "keepOutput": true ' +
-        'to inxt.json, and clear its cache once. If the files are obsolete, remove the references.',
-      isIn: async () => false,
+      check,
+      what: 'The version refers to files that the build no longer writes',
+      paths: referred,
+      advice: 'Remove the references.',
+      isIn: never,
+      isWarning: true,
+    },
+    {
+      check,
+      what: 'The output has files that neither git nor the build knows',
+      paths: untracked.filter(path => scan.files.has(path)),
+      advice: 'An interrupted preview may have left them. Remove them, or publish them after `git add`.',
+      isIn: hasFile,
       isCertain: true,
       isTemporary: true,
     },
     {
-      check: 'leftover-files',
-      what: 'The live site would lose files that the build does not write',
-      paths,
-      advice:
-        "Move them to the sources that the build copies, such as Hugo's static/, or let the build command write " +
-        'them. To go on without them, publish again.',
-      isIn: hasFile,
-      loss: { forget: () => writeBuildRecord(folder, { ...record, placed }) },
+      check,
+      what: 'The build has skipped files whose newer versions were undone after a dry run or a failure',
+      paths: outdated,
+      advice: "Clear the build's cache once, such as its stamp files or tsconfig.tsbuildinfo.",
+      isIn: never,
+      isCertain: true,
+      isTemporary: true,
     },
   ]
   return flaws.filter(flaw => flaw.paths?.length)
 }
 
-function withoutBuild(state: string, alternative: string): Flaw[] {
-  const what = `The last build of this folder ${state}`
-  const advice = `Let \`inxt publish\` build it again, or ${alternative}.`
-  return [{ check: 'leftover-files', what, advice, isIn: async () => false, isCertain: true }]
+/** A version does not show the paths of its private files. */
+async function mayHave(live: VersionFiles, path: string): Promise<boolean> {
+  const has = async (one: string) => (await live.resolve(one)).kind !== 'missing'
+  return (await has(path)) || (!/(^|\/)\./.test(path) && has(privateFolder))
+}
+
+async function findAbandonedBuild(folder: string, scan: FolderScan): Promise<Flaw[]> {
+  const { aside, undoneAt } = await readBuildRecord(folder)
+  const stop = (state: string, alternative: string): Flaw[] => {
+    const advice = `Let \`inxt publish\` build it again, or ${alternative}.`
+    return [{ check, what: `The last build of this folder ${state}`, advice, isIn: never, isCertain: true }]
+  }
+  if (aside !== undefined && existsSync(dirname(aside)))
+    return stop('has not finished', `move ${relative('.', dirname(aside))} away, which has its earlier files`)
+  const isOld = ({ content, source }: ScannedFile) =>
+    content || Math.floor(statSync(source).ctimeMs) <= undoneAt!
+  const isUndone = undoneAt !== undefined && [...scan.files.values()].every(isOld)
+  return isUndone ? stop('was undone after a dry run or a failure', 'build it yourself') : []
 }

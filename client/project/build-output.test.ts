@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import {
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   realpathSync,
   renameSync,
   rmSync,
@@ -17,7 +19,7 @@ import { scanFolder } from '../../content/io/scan-folder.ts'
 import { findLeftovers } from '../gate/leftover-files.ts'
 import { commit, type Files, gitIn, write } from '../gate/testing-repository.ts'
 import { BuildOutput, type OutputOptions } from './build-output.ts'
-import { recordFolder } from './build-record.ts'
+import { recordedEnvironment, recordFolder } from './build-record.ts'
 import { filesIn } from './output-files.ts'
 
 function newFolder(t: TestContext, parent = tmpdir()): string {
@@ -35,9 +37,9 @@ function siteWith(t: TestContext, output = 'out', options: Partial<OutputOptions
   const notes: string[] = []
   const put = (paths: string, text = 'new') =>
     write(folder, Object.fromEntries(paths.split(' ').map(path => [path, text])))
-  const begin = async () => {
+  const begin = async (changed: Partial<OutputOptions> = {}) => {
     const onNote = (note: string) => void notes.push(note)
-    const all = { isOutput: false, isKept: false, onNote, ...options }
+    const all = { isOutput: false, isKept: false, onNote, ...options, ...changed }
     const output = new BuildOutput(folder, { ...all, base: join(base, options.base ?? '') })
     await output.prepare()
     return output
@@ -51,7 +53,9 @@ function siteWith(t: TestContext, output = 'out', options: Partial<OutputOptions
   const build = async (paths: string, text?: string) => (await finish(paths, text)).keep()
   const files = () => filesIn(folder).sort().join(' ')
   const read = (path: string) => readFileSync(join(folder, path), 'utf8')
-  const inspect = async () => (await findLeftovers(folder, await scanFolder(folder, {})))[0]
+  /** Without `built`, it inspects the folder as a publication without a build does. */
+  const inspect = async (built?: BuildOutput) =>
+    (await findLeftovers(folder, await scanFolder(folder, {}), built?.leftovers))[0]
   /** Returns the stashed files with this path in the output. */
   const stashedFiles = (path: string) =>
     [join(base, '.git/inxt-stash'), join(recordFolder(folder), 'stash')].flatMap(home =>
@@ -200,8 +204,8 @@ for (const [release, aside] of [
     assert.equal(files(), '.inxt/draft index.html')
   })
 
-test('a version that refers to a removed file stops', async t => {
-  const rows: [removed: string, written: Files, stops: boolean][] = [
+test('a reference to a removed file causes a warning', async t => {
+  const rows: [removed: string, written: Files, warns: boolean][] = [
     ['main.js', { 'index.html': '<script type=module src="/main.js?2"></script>' }, true],
     ['js/cart.js', { 'js/main.js': 'import "./cart.js"' }, true],
     ['assets/a-3f9a1c7e.js', { 'assets/main.js': 'load(["assets/a-3f9a1c7e.js"])' }, true],
@@ -219,39 +223,88 @@ test('a version that refers to a removed file stops', async t => {
     ['a.js.map', { 'a.js': '//# sourceMappingURL=a.js.map' }, false],
     ['a.png', { 'index.html': '<a href="%"><img src="http://[/a.png">' }, false],
   ]
-  for (const [removed, written, stops] of rows)
+  for (const [removed, written, warns] of rows)
     await t.test(`${removed}: ${Object.values(written).join(' ')}`, async t => {
       const { folder, begin, build, files, inspect } = siteWith(t)
       await build(removed)
       const output = await begin()
       write(folder, written)
       await output.finish()
-      assert.deepEqual((await inspect())?.paths, stops ? [removed] : undefined)
+      const flaw = await inspect(output)
+      assert.deepEqual(flaw && [flaw.paths, flaw.isWarning], warns ? [[removed], true] : undefined)
       await output.undo()
       assert.equal(files(), removed)
     })
 })
 
-test('that check knows the files of an undone build, which a cache may still describe', async t => {
-  const { put, begin, finish, inspect } = siteWith(t)
-  const page = '<script src=main.js></script>'
+test('a build that may be incremental loses what it has skipped, unless a commit has deleted the original', async t => {
+  const { base, folder, put, build, finish } = siteWith(t, 'out', { mayBeIncremental: true })
+  const copied = ['withdrawn.html', 'edited.html', '_headers']
+  commit(base, { '.gitignore': 'out', ...Object.fromEntries(copied.map(name => [`src/${name}`, name])) })
+  await build('index.html edited.html menu.pdf assets/index-3f9a1c7e.js assets/cart-3f9a1c7e.js')
+  for (const name of ['withdrawn.html', '_headers']) put(name, name)
+  rmSync(join(base, 'src'), { recursive: true })
+  commit(base, { 'static/_headers': '_headers' })
+  const { leftovers } = await finish('index.html', '<script src=/assets/cart-3f9a1c7e.js></script>')
+  const [ifLive, always] = await findLeftovers(folder, await scanFolder(folder, {}), leftovers)
+  assert.deepEqual(
+    [ifLive?.isLoss, ifLive?.paths?.toSorted()],
+    [true, ['_headers', 'edited.html', 'menu.pdf']],
+  )
+  assert.deepEqual(
+    [always?.isLoss, always?.isCertain, always?.paths],
+    [true, true, ['assets/cart-3f9a1c7e.js']],
+  )
+})
+
+test('a build that writes nothing asks at once, and a merge leaves the old files beside the new ones', async t => {
+  const { begin, build, finish, files, read, inspect } = siteWith(t, 'out', { mayBeIncremental: true })
+  await build('index.html _headers', 'old')
+  const idle = await begin()
+  await assert.rejects(idle.finish(), { code: 'publish/stopped', hint: /"keepOutput": true/ })
+  await idle.merge()
+  await (await finish('index.html')).merge()
+  assert.deepEqual([files(), read('index.html'), read('_headers')], ['_headers index.html', 'new', 'old'])
+  const kept = await begin({ isKept: true, mayBeIncremental: false })
+  await kept.finish()
+  assert.equal(await inspect(kept), undefined)
+})
+
+for (const end of ['undone', 'killed'])
+  test(`a kept output stops while it has older files than a build wrote that was ${end}`, async t => {
+    const { put, begin, build, finish, inspect } = siteWith(t, 'out', { mayBeIncremental: true })
+    await build('index.html about.html', 'old')
+    const first = await finish('index.html')
+    if (end === 'undone') await first.undo()
+    await (await finish('about.html')).merge()
+    for (const expected of [['index.html'], undefined]) {
+      const kept = await begin({ isKept: true, mayBeIncremental: false })
+      if (expected === undefined) put('index.html')
+      await kept.finish()
+      assert.deepEqual((await inspect(kept))?.paths, expected)
+      await kept.undo()
+    }
+  })
+
+test('the check knows the files of an undone build, which a cache may still describe', async t => {
+  const { put, begin, finish, inspect } = siteWith(t, 'out', { mayBeIncremental: true })
   const first = await begin()
-  put('index.html main.js', page)
+  put('index.html main.js')
   await first.undo()
   for (let attempt = 0; attempt < 2; attempt++) {
-    const output = await finish('index.html', page)
-    assert.deepEqual((await inspect())?.paths, ['main.js'])
+    const output = await finish('index.html')
+    assert.deepEqual((await inspect(output))?.paths, ['main.js'])
     await output.undo()
   }
 })
 
-test('that check needs no writable cache', async t => {
+test('the check needs no writable cache', async t => {
   const { base, cache, put, finish, inspect } = siteWith(t, 'out', { isOutput: true })
   write(cache, { inxt: 'not a folder' })
   commit(base, {})
   put('main.js')
-  await finish('index.html', '<script src=main.js></script>')
-  assert.ok((await inspect())?.paths?.includes('main.js'))
+  const output = await finish('index.html', '<script src=main.js></script>')
+  assert.ok((await inspect(output))?.paths?.includes('main.js'))
 })
 
 test('an output that is kept is neither emptied nor restored', async t => {
@@ -299,16 +352,56 @@ test('an output on another file system is emptied and restored', {
   assert.deepEqual([files(), read('a/b')], ['a/b', 'old'])
 })
 
-test('a file that may be live stops the publication after a preview', async t => {
-  const { put, build, finish, inspect } = siteWith(t, 'out', { isOutput: true })
-  put('index.html menu.pdf')
-  await build('index.html')
-  const stopped = await finish('index.html')
-  assert.deepEqual((await inspect())?.paths, ['menu.pdf'])
-  await (await inspect())!.loss!.forget()
-  await stopped.undo()
-  await finish('index.html')
-  assert.equal(await inspect(), undefined)
+test('links and the environment of a build survive a move to another file system', {
+  skip: !existsSync('/dev/shm'),
+}, async t => {
+  const { folder, put, begin, files } = siteWith(t, newFolder(t, '/dev/shm'), { isOutput: true })
+  const preview = await begin({ env: 'previews' })
+  put('index.html 1.0/index.html')
+  symlinkSync('1.0', join(folder, 'latest'))
+  symlinkSync('missing', join(folder, 'broken'))
+  await preview.finish()
+  await preview.keep()
+  for (let attempt = 0; attempt < 3; attempt++) await (await begin()).undo()
+  assert.equal(files(), '1.0/index.html broken index.html latest')
+  assert.deepEqual(
+    [readlinkSync(join(folder, 'latest')), await recordedEnvironment(folder)],
+    ['1.0', 'previews'],
+  )
+})
+
+test('a tracked link to a folder stays, and comes back if a failed build has removed it', async t => {
+  const { base, folder, put, begin } = siteWith(t, 'out', { isOutput: true })
+  put('1.0/index.html')
+  symlinkSync('1.0', join(folder, 'latest'))
+  commit(base, {})
+  const output = await begin()
+  rmSync(folder, { recursive: true })
+  mkdirSync(folder)
+  await output.undo()
+  assert.equal(gitIn(base, ['status', '--porcelain']), '')
+})
+
+for (const isOutput of [true, false])
+  test(`an untracked file that the build has not written stops ${isOutput ? 'a known' : 'any'} committed output`, async t => {
+    const { base, put, finish, files, inspect } = siteWith(t, 'docs', { isOutput })
+    put('index.html', 'old')
+    commit(base, { '.gitignore': '*.mp4' })
+    put('draft.html news.html film.mp4', 'from a killed preview')
+    const output = await finish('index.html news.html')
+    const flaw = await inspect(output)
+    assert.deepEqual([flaw?.paths, flaw?.isWarning], [['draft.html'], undefined])
+    await output.undo()
+    assert.equal(files(), 'draft.html film.mp4 index.html news.html')
+  })
+
+test('what a killed build has left is not published after the next build has failed', async t => {
+  const { put, begin, inspect } = siteWith(t)
+  await begin()
+  put('draft.html')
+  assert.match((await inspect())!.what, /has not finished/)
+  await (await begin()).undo()
+  assert.match((await inspect())!.what, /was undone/)
 })
 
 for (const [output, isTracked] of [
@@ -317,12 +410,12 @@ for (const [output, isTracked] of [
   ['site', true],
 ] as const)
   test(`${isTracked ? 'tracked' : 'untracked'} sources in "${output}" stay`, async t => {
-    const { base, put, build, files } = siteWith(t, output)
+    const { base, put, build, finish, files, inspect } = siteWith(t, output)
     put('index.html')
     if (isTracked) commit(base, {})
     put('uncommitted')
     await build('style.css')
-    await build('style.css')
+    assert.equal(await inspect(await finish('style.css', 'newer')), undefined)
     assert.equal(files(), 'index.html style.css uncommitted')
   })
 
@@ -336,22 +429,6 @@ for (const ignored of ['out', 'other'])
     await build('index.html')
     assert.equal(files(), 'CNAME index.html')
   })
-
-test('the gate hears only of files that may have been published by hand, until it forgets them', async t => {
-  const { put, build, inspect } = siteWith(t, 'out', { isOutput: true })
-  put('index.html menu.pdf assets/index-3f9a1c7e.js')
-  await build('index.html post')
-  await build('index.html post')
-  assert.deepEqual((await inspect())?.paths, ['menu.pdf'])
-  await (await inspect())!.loss!.forget()
-  put('post pulled-and-deleted', 'by a development server')
-  await build('index.html')
-  assert.equal(await inspect(), undefined)
-  put('prices.pdf')
-  await inspect()
-  await build('index.html')
-  assert.deepEqual((await inspect())?.paths, ['prices.pdf'])
-})
 
 test('an output around the project costs the project nothing', async t => {
   const { base, folder, build } = siteWith(t, '.', { base: 'src' })

@@ -7,7 +7,9 @@ import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { isHashed } from '../../edge/sites/file-cache-control.ts'
-import { type BuildRecord, readBuildRecord, stampOf, writeBuildRecord } from './build-record.ts'
+import { IncrementalQuestion, type Leftovers } from '../gate/leftover-files.ts'
+import { type BuildRecord, hasStamp, readBuildRecord, stampOf, writeBuildRecord } from './build-record.ts'
+import { withoutDeletedCopies } from './deleted-copies.ts'
 import {
   copyFile,
   filesIn,
@@ -32,6 +34,8 @@ export interface OutputOptions {
   readonly isRemovable?: boolean
   /** Whether the folder is left to the build, so that nothing is moved or undone. */
   readonly isKept: boolean
+  /** Set unless the generator, or `inxt.json`, says whether the build needs its earlier output. */
+  readonly mayBeIncremental?: boolean
   /** The environment that the build is for. */
   readonly env?: string | undefined
   readonly onNote: (text: string) => void
@@ -46,6 +50,8 @@ const isNamed = (path: string): boolean => !isHashed(path.split('/'))
 export class BuildOutput {
   /** Real path. */
   readonly folder: string
+  /** Set once the build has succeeded. */
+  leftovers: Leftovers | undefined
   readonly #options: OutputOptions
   #stash!: Stash
   #isBegun = false
@@ -55,7 +61,10 @@ export class BuildOutput {
   #found = new Map<string, string | undefined>()
   /** False if the folder may have sources, whose edits must stay. */
   #canUndo = false
+  #isEmptied = false
   #existed = false
+  #git = withoutGit
+  #wasInterrupted = false
 
   constructor(folder: string, options: OutputOptions) {
     this.folder = folder
@@ -67,15 +76,16 @@ export class BuildOutput {
     const { folder } = this
     const { base, isOutput, isKept, isRemovable, onNote } = this.#options
     const isLeftAlone = isKept || pathWithin(folder, base) !== undefined
-    const { tracked, hasSources, isIgnored } = isLeftAlone ? withoutGit : await askGit(base, folder)
+    if (!isLeftAlone) this.#git = await askGit(base, folder)
+    const { tracked, hasSources, isIgnored } = this.#git
     const isTracked = (path: string): boolean => tracked.has(path.normalize())
     const { aside, ...record } = await readBuildRecord(folder)
     this.#stash = await Stash.create(base, folder)
-    this.#recover(aside, isTracked)
+    const undone = this.#recover(aside, isTracked)
+    this.#wasInterrupted = aside !== undefined
     const files = this.#files()
-    const built = new Set(record.files.map(({ path }) => path))
     const isCreated = record.isCreated === true || files.length === 0
-    this.#earlier = { placed: files.filter(path => !built.has(path)), ...record, isCreated }
+    this.#earlier = { ...record, isCreated, outdated: this.#outdatedWith(undone, record) }
     this.#existed = existsSync(folder)
     const isEmptied = !isLeftAlone && (isIgnored || (!hasSources && (isOutput || isCreated)))
     const canUndo = isEmptied || (!isLeftAlone && isOutput)
@@ -83,47 +93,72 @@ export class BuildOutput {
       onNote(
         `${this.#name} may have sources, so its old files are published too. If it has none, delete it once`,
       )
-    // Among tracked files, the page of a preview would outlast its branch, because git leaves untracked files alone.
-    const isMoved = (path: string): boolean => !isTracked(path) && (isEmptied || built.has(path))
     this.#isBegun = true
-    await writeBuildRecord(folder, { ...this.#earlier, aside: this.#stash.pathOf('before') })
+    await writeBuildRecord(folder, {
+      ...this.#earlier,
+      aside: canUndo ? this.#stash.pathOf('before') : undefined,
+    })
     try {
-      const moving = canUndo ? files.filter(isMoved) : []
-      for (const path of canUndo ? files.filter(path => !isMoved(path)) : [])
+      const moving = canUndo ? files.filter(path => !isTracked(path)) : []
+      for (const path of canUndo ? files.filter(isTracked) : [])
         copyFile(join(folder, path), this.#stash.pathOf('copies', path))
       this.#displace(moving, 'before')
       if (isRemovable && moving.length > 0) removeIfEmpty(folder)
     } catch (error) {
+      const isFull = ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')
+      const remedy = isFull
+        ? `Free some space on the disk of ${this.#stash.pathOf('before')}`
+        : 'Make it writable'
       throw new Fault('build/failed', printableText(`${this.#name} cannot be emptied: ${error}`), {
-        hint: 'Make it writable. Or build the site yourself, and publish it with --no-build.',
+        hint: `${remedy}. Or build the site yourself, and publish it with --no-build.`,
       })
     }
     this.#found = new Map(this.#files().map(path => [path, stampOf(join(folder, path))]))
     this.#canUndo = canUndo
+    this.#isEmptied = isEmptied
   }
 
-  /** Call it after a successful build. */
+  /** Call it after a successful build. Fault publish/stopped. */
   async finish(): Promise<void> {
+    const { base, isKept, mayBeIncremental } = this.#options
     const before = this.#stash.pathOf('before')
     const displaced = filesIn(before)
-    this.#putBack(before, displaced.filter(isPrivate))
+    const built = new Set(this.#earlier.files.map(({ path }) => path))
+    const written = new Set(this.#files().filter(path => this.#isChanged(path)))
+    // Among tracked files, a file that no build is known to have written may be somebody's work.
+    const stays = (path: string) => isPrivate(path) || (!this.#isEmptied && !built.has(path))
+    this.#putBack(before, displaced.filter(stays))
     const files = this.#files()
     const present = new Set(files)
+    const unwritten = files.filter(path => !written.has(path) && !isPrivate(path))
+    for (const path of files.filter(path => !written.has(path)))
+      this.#found.set(path, stampOf(join(this.folder, path)))
     const removed = displaced.filter(path => !present.has(path))
-    this.#note(
-      `were not written by the build. If it is incremental, set "keepOutput" in inxt.json. After this publication, ` +
-        `they are kept for ${stashDays} days in ${shortPath(before)}`,
-      removed.filter(isNamed),
-    )
-    const stale = this.#canUndo
-      ? files.filter(path => path.endsWith('.html') && !isPrivate(path) && !this.#isChanged(path))
-      : []
-    this.#note('were not written by the build, but stay in the site until you remove them', stale)
-    const built = new Set(this.#earlier.files.map(({ path }) => path))
+    const outdated = (this.#earlier.outdated ?? []).map(({ path }) => path).filter(path => !written.has(path))
+    const lacking = [...new Set([...removed, ...outdated.filter(path => !present.has(path))])]
+    const { tracked, untracked } = this.#git
+    const isTrackedPage = (path: string) => path.endsWith('.html') && tracked.has(path.normalize())
+    // A folder in which the build replaces no page may have sources.
+    const isOutput = this.#canUndo || [...written].some(isTrackedPage)
+    this.leftovers = {
+      removed: lacking,
+      unexplained: mayBeIncremental ? await withoutDeletedCopies(lacking, before, base, this.folder) : [],
+      untracked: isOutput ? unwritten.filter(path => untracked.has(path.normalize())) : [],
+      outdated: isKept ? outdated : [],
+    }
     await this.#record(
       files.filter(path => built.has(path) || !this.#found.has(path)),
-      removed,
+      this.#canUndo ? before : undefined,
     )
+    // An empty folder would be refused before the gate.
+    if (written.size === 0 && files.every(isPrivate) && this.leftovers.unexplained.length > 0)
+      throw new IncrementalQuestion(lacking)
+    this.#note(
+      `were not written by the build. After this publication, they are kept for ${stashDays} days in ${shortPath(before)}`,
+      removed.filter(isNamed),
+    )
+    const stale = this.#canUndo ? unwritten.filter(isTrackedPage) : []
+    this.#note('were not written by the build, but stay in the site until you remove them', stale)
   }
 
   /** Replaces `finish` if the build has put the site into another folder. */
@@ -136,14 +171,25 @@ export class BuildOutput {
   async adopt(startedAt: number): Promise<void> {
     const isNew = (path: string): boolean => lstatSync(join(this.folder, path)).ctimeMs >= startedAt
     const files = this.#files()
-    this.#earlier = { files: [], placed: files, isCreated: files.every(isNew) }
-    await this.#record(files.filter(isNew), [])
+    this.#earlier = { files: [], isCreated: files.every(isNew) }
+    await this.#record(files.filter(isNew))
   }
 
   /** Call it once the version is published. */
   async keep(): Promise<void> {
     const record = await readBuildRecord(this.folder)
-    await this.#close({ ...record, removed: placedAmong(record) }, this.#earlier)
+    await this.#close({ ...record, aside: undefined, outdated: undefined }, this.#earlier)
+  }
+
+  /** Leaves the new files beside the old ones, as an incremental build expects to find them. */
+  async merge(): Promise<void> {
+    this.#putBack(this.#stash.pathOf('before'))
+    const { files, ...record } = await readBuildRecord(this.folder)
+    const restored = this.#earlier.files.filter(({ path, stamp }) => hasStamp(join(this.folder, path), stamp))
+    await this.#close(
+      { ...record, files: [...files, ...restored], aside: undefined, outdated: this.#outdatedWith([]) },
+      this.#earlier,
+    )
   }
 
   /** Restores the folder. What was written into it meanwhile goes to the stash. */
@@ -162,15 +208,12 @@ export class BuildOutput {
           `${shortPath(dirname(this.#stash.pathOf('undone')))}, where new files stay for ${stashDays} days`,
       )
     const record = await readBuildRecord(folder)
-    const { aside, placed } = record
-    // A cache outside the output may tell the next build that these files exist.
-    const gone = written.filter(path => stampOf(join(folder, path)) === undefined)
-    const removed = [...new Set([...(this.#earlier.removed ?? []), ...gone])]
-    // The gate may have forgotten placed files, so that the next publication goes on without them.
-    const isSame = (path: string) => haveSameBytes(join(folder, path), this.#stash.pathOf('undone', path))
-    const isReproduced = written.every(isSame) && !record.removed?.some(path => stampOf(join(folder, path)))
-    const undoneAt = aside === undefined && !isReproduced ? Date.now() : undefined
-    const restored = { ...this.#earlier, placed, removed, undoneAt }
+    const differing = written.filter(
+      path => !haveSameBytes(join(folder, path), this.#stash.pathOf('undone', path)),
+    )
+    const hasChanged = this.leftovers && differing.length + this.leftovers.removed.length > 0
+    const undoneAt = hasChanged || this.#wasInterrupted ? Date.now() : undefined
+    const restored = { ...this.#earlier, outdated: this.#outdatedWith(differing), undoneAt }
     await this.#close(this.#canUndo ? restored : { ...record, aside: undefined }, record)
   }
 
@@ -180,16 +223,17 @@ export class BuildOutput {
     const stamps = new Map(stashed.files.map(({ path, stamp }) => [path, stamp]))
     this.#stash.close((file, path) => {
       const present = join(this.folder, path)
-      return (stamps.get(path) === stampOf(file) && existsSync(present)) || haveSameBytes(file, present)
+      return (hasStamp(file, stamps.get(path) ?? '') && existsSync(present)) || haveSameBytes(file, present)
     })
   }
 
-  /** Puts back what a killed process has left in `recorded`, or an earlier release in the project. */
-  #recover(recorded: string | undefined, isTracked: (path: string) => boolean): void {
+  /** Puts back what a killed process, or an earlier release, has left aside. Returns the paths that gave way. */
+  #recover(recorded: string | undefined, isTracked: (path: string) => boolean): string[] {
     const { folder } = this
     const { base } = this.#options
     const name = encodeURIComponent(relative(base, folder) || '.').replaceAll('.', '%2E')
     const former = [join(base, formerAside, name), join(dirname(folder), formerAside, basename(folder))]
+    const undone: string[][] = []
     for (const aside of new Set([...former, recorded ?? []].flat().filter(existsSync))) {
       const ending = basename(dirname(aside)) === formerAside ? '.aside' : ''
       const paths = filesIn(aside).flatMap(one =>
@@ -198,6 +242,7 @@ export class BuildOutput {
       const inTheWay = new Set(paths.flatMap(path => obstacleTo(folder, path) ?? []))
       const written = this.#files().filter(path => inTheWay.has(path) && !isTracked(path))
       this.#displace(written, 'interrupted')
+      undone.push(written)
       for (const path of paths) {
         const isFree = obstacleTo(folder, path) === undefined
         moveFile(
@@ -213,6 +258,7 @@ export class BuildOutput {
       if (ending) rmSync(join(aside, '.gitignore'), { force: true })
       removeEmptyFolders(ending ? dirname(aside) : aside)
     }
+    return undone.flat()
   }
 
   #displace(paths: readonly string[], part: StashPart): void {
@@ -226,16 +272,21 @@ export class BuildOutput {
       if (obstacleTo(this.folder, path) === undefined) moveFile(join(from, path), join(this.folder, path))
   }
 
-  #record(built: readonly string[], removed: readonly string[]): Promise<void> {
-    const earlier = this.#earlier
-    const isBuilt = new Set(built)
-    return writeBuildRecord(this.folder, {
-      files: built.map(path => ({ path, stamp: stampOf(join(this.folder, path)) ?? '' })),
-      placed: earlier.placed?.filter(path => !isBuilt.has(path) && isNamed(path)),
-      isCreated: earlier.isCreated,
-      removed: [...new Set([...removed, ...(earlier.removed ?? [])])],
-      env: this.#options.env,
-    })
+  #record(built: readonly string[], aside?: string): Promise<void> {
+    const { isCreated, outdated } = this.#earlier
+    const files = this.#stamped(built)
+    return writeBuildRecord(this.folder, { files, isCreated, outdated, aside, env: this.#options.env })
+  }
+
+  #stamped(paths: readonly string[]): BuildRecord['files'] {
+    return paths.map(path => ({ path, stamp: stampOf(join(this.folder, path)) ?? '' }))
+  }
+
+  /** Leaves out the files that have been written since. */
+  #outdatedWith(undone: readonly string[], { outdated } = this.#earlier): BuildRecord['files'] {
+    const earlier = outdated?.filter(one => hasStamp(join(this.folder, one.path), one.stamp))
+    const added = this.#options.mayBeIncremental ? undone : []
+    return this.#stamped([...new Set([...(earlier ?? []).map(({ path }) => path), ...added])])
   }
 
   #isChanged(path: string): boolean {
@@ -258,35 +309,46 @@ export class BuildOutput {
 
 const shortPath = (path: string): string => pathWithin('.', path) ?? path
 
-/** Returns the removed files that may be live. After a preview, the gate still has to ask about them. */
-function placedAmong({ removed, placed }: BuildRecord): string[] {
-  return [...new Set(removed).intersection(new Set(placed))]
+const withoutGit = {
+  tracked: new Set<string>(),
+  untracked: new Set<string>(),
+  hasSources: false,
+  isIgnored: false,
 }
-
-const withoutGit = { tracked: new Set<string>(), hasSources: false, isIgnored: false }
 
 /** What the project tracks may be a source. A work tree in the output, as for gh-pages, only stores results. */
 async function askGit(base: string, folder: string): Promise<typeof withoutGit> {
-  const own = repositoryOf(folder) === folder ? await trackedIn(folder, folder) : []
+  const own = repositoryOf(folder) === folder ? await listIn(folder, folder) : []
   const top = repositoryOf(pathWithin(repositoryOf(base) ?? base, folder) ? dirname(folder) : folder)
   if (top === undefined || top === folder) return { ...withoutGit, tracked: new Set(own) }
   const isIgnored = async (path: string) => Boolean(await git(top, 'check-ignore', '--no-index', '--', path))
   const [sources, isOutputIgnored, isProjectIgnored] = await Promise.all([
-    trackedIn(top, folder),
+    listIn(top, folder),
     isIgnored(join(folder, 'any-file')),
     // A repository that ignores the whole project cannot tell its sources from its output.
     pathWithin(top, base) ? isIgnored(base) : false,
   ])
   return {
     tracked: new Set([...own, ...sources]),
+    // Ignored files have a check of their own.
+    untracked: new Set(sources.length > 0 ? await listIn(top, folder, '--others', '--exclude-standard') : []),
     hasSources: sources.length > 0,
     isIgnored: isOutputIgnored && !isProjectIgnored,
   }
 }
 
-/** Returns paths within `folder`, in NFC. The tag of -t protects a space at the start of the first name. */
-async function trackedIn(repository: string, folder: string): Promise<string[]> {
-  const listing = await requireGit(repository, '--literal-pathspecs', 'ls-files', '-z', '-t', '--', folder)
+/** Returns paths within `folder`, in NFC; by default the tracked ones. The tag of -t protects a space at the start of the first name. */
+async function listIn(repository: string, folder: string, ...filters: string[]): Promise<string[]> {
+  const listing = await requireGit(
+    repository,
+    '--literal-pathspecs',
+    'ls-files',
+    '-z',
+    '-t',
+    ...filters,
+    '--',
+    folder,
+  )
   const paths = (listing ?? '').split('\0').flatMap(line => line.slice(2) || [])
   return paths.flatMap(path => pathWithin(folder, join(repository, path))?.normalize() || [])
 }

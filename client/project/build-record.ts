@@ -9,16 +9,16 @@ import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
 
+const stampedFiles = v.array(v.object({ path: v.string(), stamp: v.string() }))
+
 const buildRecord = v.object({
-  files: v.array(v.object({ path: v.string(), stamp: v.string() })),
-  /** Paths that may have been published although no build wrote them. Release 0.7.0 has no such list. */
-  placed: v.optional(v.array(v.string())),
+  files: stampedFiles,
   /** Whether a build has created the folder. */
   isCreated: v.optional(v.boolean()),
-  /** Where the earlier output waits during a build. */
+  /** Where the earlier output waits until the build is kept or undone. */
   aside: v.optional(v.string()),
-  /** Paths that were moved out for a build or after an undone one, and have not been written again. */
-  removed: v.optional(v.array(v.string())),
+  /** Files whose newer versions were undone, although the cache of an incremental build may describe them. */
+  outdated: v.optional(stampedFiles),
   /** When the earlier output replaced that of a complete build, in ms since the epoch. */
   undoneAt: v.optional(v.number()),
   /** The environment that `files` were built for, if one was chosen. */
@@ -58,8 +58,15 @@ export async function writeBuildRecord(folder: string, record: BuildRecord): Pro
 /** Returns undefined if anything else has rebuilt the folder since. */
 export async function recordedEnvironment(folder: string): Promise<string | undefined> {
   const { env, files } = await readBuildRecord(folder)
-  const isUnchanged = () => files.every(({ path, stamp }) => stampOf(join(folder, path)) === stamp)
+  const isUnchanged = () => files.every(({ path, stamp }) => hasStamp(join(folder, path), stamp))
   return env !== undefined && files.length > 0 && isUnchanged() ? env : undefined
+}
+
+/** The empty stamp stands for a missing file. A move between file systems rounds times to microseconds. */
+export function hasStamp(path: string, stamp: string): boolean {
+  const [size, at] = (stampOf(path) ?? '').split(' ')
+  const [expectedSize, expectedAt] = stamp.split(' ')
+  return size === expectedSize && Math.abs(Number(at ?? 0) - Number(expectedAt ?? 0)) < 0.1
 }
 
 /** Returns a text that changes when the file is edited, but not when it is moved. */

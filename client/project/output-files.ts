@@ -3,17 +3,22 @@
 import {
   cpSync,
   lstatSync,
+  lutimesSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   renameSync,
   rmdirSync,
   rmSync,
+  symlinkSync,
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
 /** Never published. In an output, releases up to 0.8.0 kept the files there that no build wrote. */
 export const privateFolder = '.inxt'
+/** An incomplete copy from another file system. */
+const partialCopy = '.inxt-copy'
 
 /** Returns relative paths. Follows no link, and enters no other repository. */
 export function filesIn(folder: string, prefix = ''): string[] {
@@ -21,7 +26,7 @@ export function filesIn(folder: string, prefix = ''): string[] {
     const entries = readdirSync(join(folder, prefix), { withFileTypes: true })
     if (prefix !== '' && entries.some(({ name }) => name === '.git')) return []
     return entries
-      .filter(({ name }) => name !== '.git')
+      .filter(({ name }) => name !== '.git' && name !== partialCopy)
       .flatMap(one => (one.isDirectory() ? filesIn(folder, `${prefix}${one.name}/`) : prefix + one.name))
   } catch {
     // The publication reports a folder that is missing or unreadable.
@@ -36,16 +41,25 @@ export function moveFile(from: string, to: string): void {
     renameSync(from, to)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error
-    const copy = join(dirname(to), '.inxt-copy')
+    const copy = join(dirname(to), partialCopy)
     rmSync(copy, { force: true })
-    copyFile(from, copy)
-    renameSync(copy, to)
+    try {
+      copyFile(from, copy)
+      renameSync(copy, to)
+    } finally {
+      rmSync(copy, { force: true })
+    }
     rmSync(from)
   }
 }
 
+/** Copies a link as a link, which `cpSync` refuses if its target is a folder or is missing. */
 export function copyFile(from: string, to: string): void {
-  cpSync(from, to, { preserveTimestamps: true, verbatimSymlinks: true })
+  const file = lstatSync(from)
+  mkdirSync(dirname(to), { recursive: true })
+  if (file.isSymbolicLink()) symlinkSync(readlinkSync(from), to)
+  else cpSync(from, to)
+  lutimesSync(to, file.atimeMs / 1000, file.mtimeMs / 1000)
 }
 
 /** Returns false for anything but two readable files. */

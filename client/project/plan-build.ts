@@ -66,6 +66,20 @@ export function isKnownOutput({ base, framework }: Project, folder: string): boo
   return [...builtFolders, '_site'].includes(basename(folder)) && existsSync(join(folder, 'index.html'))
 }
 
+/** Whether the command ends with a generator that writes the whole site. A later step may be incremental. */
+export function writesWholeOutput({ framework }: Project, command: string): boolean {
+  const { generator, scripts, isSite, build } = framework
+  const lastStep = (text: unknown): string =>
+    `${text}`
+      .replace(/[\s;]+$/, '')
+      .split(/&&|[;\n]/)
+      .at(-1)!
+      .trim()
+  if (generator === undefined) return isSite && lastStep(command) === build
+  const lastSteps = Object.fromEntries(Object.entries(scripts).map(([name, text]) => [name, lastStep(text)]))
+  return findCall(lastStep(command), generator, lastSteps) !== undefined
+}
+
 /** Hugo reports success with an empty theme, and writes no pages. */
 function requireThemes({ base, framework }: Project, command: string): void {
   const { generator, scripts } = framework

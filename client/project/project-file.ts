@@ -16,7 +16,7 @@ export interface ProjectFile {
   readonly url?: string
   /** Shell command that creates the folder, run in `root`. */
   readonly build?: string
-  /** Lets an incremental build find its earlier output, which is then published too. */
+  /** Lets an incremental build find its earlier output, which is then published too. False for any other. */
   readonly keepOutput?: boolean
   /** Git branch that goes live. Any other checkout becomes a preview. */
   readonly productionBranch?: string
@@ -88,12 +88,16 @@ export function parseProject(text: string, source: string): ProjectFile {
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
 }
 
-/** Sets the branch in the text of a valid file, and keeps its comments and layout. */
-export function withProductionBranch(text: string, branch: string): string {
+/** Sets a key in the text of a valid file, and keeps its comments and layout. */
+export function withEntry(
+  text: string,
+  key: 'productionBranch' | 'keepOutput',
+  value: string | boolean,
+): string {
   // Comments become spaces, so positions stay.
   const plain = stripJsonComments(text)
-  const entry = `"productionBranch": ${JSON.stringify(branch)}`
-  const present = /"productionBranch"\s*:\s*"(?:[^"\\]|\\.)*"/.exec(plain)
+  const entry = `"${key}": ${JSON.stringify(value)}`
+  const present = new RegExp(String.raw`"${key}"\s*:\s*("(?:[^"\\]|\\.)*"|true|false)`).exec(plain)
   if (present !== null)
     return text.slice(0, present.index) + entry + text.slice(present.index + present[0].length)
   const start = plain.indexOf('{') + 1

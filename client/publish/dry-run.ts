@@ -67,7 +67,7 @@ export async function planPublication(
   if (isFree) await requireReleased(chain, name, record)
   const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
   using blocks = readBlocksFrom(edges, chain)
-  const next = { ...localTree(imported), root: imported.root, flaws: imported.flaws, isDryRun: true }
+  const next = { ...localTree(imported), root: imported.root, flaws: imported.flaws }
   const account = publisher ?? (await readWalletAddress(chain.walletFile).catch(withoutFault))
   const site = {
     name,

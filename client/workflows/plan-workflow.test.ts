@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { parse, parseAllDocuments } from 'yaml'
 import { writeWhole } from '../../base/io/file.ts'
 import { Project } from '../project/project.ts'
-import { type ProjectFile, withProductionBranch } from '../project/project-file.ts'
+import { type ProjectFile, withEntry } from '../project/project-file.ts'
 import { planWorkflow } from './plan-workflow.ts'
 
 /** The project is in the folder `site` of the repository. */
@@ -133,5 +133,5 @@ test('adding the production branch keeps the rest of inxt.json', () => {
     ['// {\r\n{\r\n\t"name": "a"}', '// {\r\n{\r\n\t"productionBranch": "live",\r\n\t"name": "a"}'],
     ['{/* 😀 */"productionBranch" : "main"}', '{/* 😀 */"productionBranch": "live"}'],
   ] as const)
-    assert.equal(withProductionBranch(before, 'live'), after)
+    assert.equal(withEntry(before, 'productionBranch', 'live'), after)
 })

@@ -1,7 +1,6 @@
 // The checks before going live, with real repositories on a devnet (docs/publishing/checks.md).
 
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
@@ -65,37 +64,40 @@ describe('the gate', () => {
     await assert.rejects(publish(folder, name, options), stopped(/ignores: b.sql$/))
   })
 
-  test('a live file that no build writes stops one publication, and a deleted page none', async () => {
+  test('the first loss of a live file stops until inxt.json says that the build is not incremental', async () => {
     const { name, folder } = siteCalled('gate-news')
-    const project = JSON.stringify({ name, folder: 'dist', build: 'mkdir -p dist && cp *.html dist' })
-    commit(folder, { 'inxt.json': project, '.gitignore': 'dist', ...page('news'), 'old.html': 'old' })
+    const project = { name, folder: 'dist', build: 'mkdir -p dist && cp *.html dist' }
+    const start = page('<a href=old.html>')
+    commit(folder, {
+      'inxt.json': JSON.stringify(project),
+      '.gitignore': 'dist',
+      ...start,
+      'old.html': 'old',
+    })
     outputOf(await inxt(folder, 'publish'), 'publish')
     write(folder, { 'dist/menu.pdf': 'placed by hand' })
     outputOf(await inxt(folder, 'publish --no-build'), 'publish')
     await rm(join(folder, 'old.html'))
+    commit(folder, {})
     write(folder, { 'dist/draft.html': 'never live' })
-    for (const words of ['publish --dry-run', 'publish'])
-      assert.match((await inxt(folder, words)).stderr, /would lose files .*: menu.pdf\n/)
-    outputOf(await inxt(folder, 'publish'), 'publish')
+    for (const args of ['publish --dry-run', 'publish --preview', 'publish', 'publish'])
+      assert.match((await inxt(folder, args)).stderr, /would lose files .*: menu.pdf\n/)
+    commit(folder, { 'inxt.json': JSON.stringify({ ...project, keepOutput: false }) })
+    const done = await inxt(folder, 'publish')
+    assert.match(outputOf(done, 'publish'), /2 (files )?removed/)
+    assert.match(done.stderr, /refers to files that the build no longer writes: old.html/)
   })
 
-  test('an incremental build stops until it keeps its output, and only a publication changes the folder', async () => {
+  test('an incremental build stops until it keeps its output, and loses nothing that it has written', async () => {
     const { name, folder } = siteCalled('gate-script')
-    const build = 'mkdir -p dist && cp index.html dist && (test -e stamp || touch stamp dist/main.js)'
+    const build =
+      'mkdir -p dist && (test -e stamp || touch dist/_headers) && (cmp -s index.html stamp || tee stamp dist/index.html < index.html)'
     const project = { name, folder: 'dist', build }
-    const pageOf = (day: string) => ({ 'index.html': `${day}<script src="main.js"></script>` })
-    const output = () =>
-      filesIn(join(folder, 'dist'))
-        .map(path => readFileSync(join(folder, 'dist', path), 'utf8'))
-        .sort()
-    commit(folder, { 'inxt.json': JSON.stringify(project), '.gitignore': 'dist\nstamp', ...pageOf('Monday') })
+    commit(folder, { 'inxt.json': JSON.stringify(project), '.gitignore': 'dist\nstamp', ...page('Monday') })
     outputOf(await inxt(folder, 'publish'), 'publish')
-    const before = output()
-    commit(folder, pageOf('Tuesday'))
-    assert.match((await inxt(folder, 'publish')).stderr, /refers to files .*: main.js\n/)
-    assert.deepEqual(output(), before)
-    outputOf(await inxt(folder, 'publish --dry-run --allow leftover-files'), 'publish')
-    assert.deepEqual(output(), before)
+    commit(folder, page('Tuesday'))
+    assert.match((await inxt(folder, 'publish')).stderr, /would lose files .*: _headers\n/)
+    assert.deepEqual(filesIn(join(folder, 'dist')).sort(), ['_headers', 'index.html'])
     commit(folder, { 'inxt.json': JSON.stringify({ ...project, keepOutput: true }) })
     assert.match(outputOf(await inxt(folder, 'publish'), 'publish'), /: 1 file changed \(index.html\)/)
   })

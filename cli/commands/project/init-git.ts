@@ -9,7 +9,7 @@ import {
   type ProjectFile,
   parseProject,
   projectFileName,
-  withProductionBranch,
+  withEntry,
 } from '../../../client/project/project-file.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
 import { planWorkflow, type Workflow } from '../../../client/workflows/plan-workflow.ts'
@@ -41,7 +41,7 @@ export async function extendProject(options: GitOptions): Promise<void> {
   const before = await readTextFile(projectFileName)
   const present = parseProject(before, projectFileName).productionBranch
   const branch = await productionBranchFor(options, present)
-  const text = branch === undefined ? before : withProductionBranch(before, branch)
+  const text = branch === undefined ? before : withEntry(before, 'productionBranch', branch)
   const file = parseProject(text, projectFileName)
   const workflow = await writeWorkflow(await Project.open(file.root ?? '.', { env: file.env }), file, options)
   if (text !== before) await writeWhole(projectFileName, text)

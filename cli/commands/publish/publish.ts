@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
+import { IncrementalQuestion } from '../../../client/gate/leftover-files.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { openToRead } from '../../../client/network/open-to-read.ts'
 import { type PreparedSite, requireClearChoice } from '../../../client/publish/prepared-site.ts'
@@ -11,6 +12,7 @@ import { readName } from '../../../registry-contract/io/read-name.ts'
 import { startProgress } from '../../brief-progress.ts'
 import { PendingBuild } from '../../pending-build.ts'
 import { noticeTerminal, printNote } from '../../terminal.ts'
+import { recordAnswer } from './incremental-answer.ts'
 import { sessionOptions } from './publication-options.ts'
 import { withTarget } from './publish-target.ts'
 import { PublishCommand } from './run-publication.ts'
@@ -24,10 +26,26 @@ export async function publish(
   typedName: string | undefined,
   typedOptions: PublishOptions,
 ): Promise<void> {
-  const startedAt = performance.now()
   if (!isImport(typedFolder)) refuseSwapped(typedFolder, typedName)
   const options = await withTarget(typedName, typedOptions)
   await using build = new PendingBuild()
+  try {
+    await buildAndPublish(typedFolder, typedName, options, build)
+  } catch (error) {
+    if (!(error instanceof IncrementalQuestion)) throw error
+    await build.settle(options.dryRun ? 'undo' : 'merge')
+    await recordAnswer(error, options)
+    await buildAndPublish(typedFolder, typedName, options, build)
+  }
+}
+
+async function buildAndPublish(
+  typedFolder: string | undefined,
+  typedName: string | undefined,
+  options: PublishOptions,
+  build: PendingBuild,
+): Promise<void> {
+  const startedAt = performance.now()
   const { encrypt, notes, builtFor, first, ...site } = await siteOf(typedFolder, typedName, options, build)
   if (encrypt && !options.encrypt && options.makePublic)
     throw new Fault('input/invalid', '--make-public conflicts with "encrypt" in inxt.json')
@@ -59,6 +77,7 @@ export async function publish(
     encrypt,
     readerPassphraseFile,
     builtFor,
+    leftovers: build.leftovers,
     skipsMigrations: Boolean(options.print),
     // Saved at once, so that a run after an interruption does not find its own name taken.
     onRegistered: async () => first?.remember(),
