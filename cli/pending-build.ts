@@ -40,8 +40,8 @@ export class PendingBuild {
   }
 
   /**
-   * Returns the exit code and the signal. The child must have a pipe as its fourth descriptor: the programs that a shell
-   * starts inherit it, so it closes when they have ended too.
+   * Returns the exit code and the signal. The child must have a pipe as its fourth descriptor: the programs that a
+   * shell starts inherit it, so it closes when they have ended too.
    */
   async runCommand(start: () => ChildProcess): Promise<unknown[]> {
     await this.#handleSignals()

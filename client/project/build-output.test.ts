@@ -383,7 +383,7 @@ test('a tracked link to a folder stays, and comes back if a failed build has rem
 })
 
 for (const isOutput of [true, false])
-  test(`an untracked file that the build has not written stops ${isOutput ? 'a known' : 'any'} committed output`, async t => {
+  test(`an old untracked file stops ${isOutput ? 'a known' : 'any'} committed output`, async t => {
     const { base, put, finish, files, inspect } = siteWith(t, 'docs', { isOutput })
     put('index.html', 'old')
     commit(base, { '.gitignore': '*.mp4' })

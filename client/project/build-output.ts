@@ -154,7 +154,8 @@ export class BuildOutput {
     if (written.size === 0 && files.every(isPrivate) && this.leftovers.unexplained.length > 0)
       throw new IncrementalQuestion(lacking)
     this.#note(
-      `were not written by the build. After this publication, they are kept for ${stashDays} days in ${shortPath(before)}`,
+      `were not written by the build. After this publication, they are kept for ` +
+        `${stashDays} days in ${shortPath(before)}`,
       removed.filter(isNamed),
     )
     const stale = this.#canUndo ? unwritten.filter(isTrackedPage) : []
@@ -337,7 +338,7 @@ async function askGit(base: string, folder: string): Promise<typeof withoutGit> 
   }
 }
 
-/** Returns paths within `folder`, in NFC; by default the tracked ones. The tag of -t protects a space at the start of the first name. */
+/** Returns paths within `folder`, in NFC; by default the tracked ones. The tag of -t protects a leading space. */
 async function listIn(repository: string, folder: string, ...filters: string[]): Promise<string[]> {
   const listing = await requireGit(
     repository,

@@ -91,7 +91,8 @@ describe('the gate', () => {
   test('an incremental build stops until it keeps its output, and loses nothing that it has written', async () => {
     const { name, folder } = siteCalled('gate-script')
     const build =
-      'mkdir -p dist && (test -e stamp || touch dist/_headers) && (cmp -s index.html stamp || tee stamp dist/index.html < index.html)'
+      'mkdir -p dist && (test -e stamp || touch dist/_headers) && ' +
+      '(cmp -s index.html stamp || tee stamp dist/index.html < index.html)'
     const project = { name, folder: 'dist', build }
     commit(folder, { 'inxt.json': JSON.stringify(project), '.gitignore': 'dist\nstamp', ...page('Monday') })
     outputOf(await inxt(folder, 'publish'), 'publish')
