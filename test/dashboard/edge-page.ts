@@ -743,7 +743,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     for (const label of await viewer.locator('main :is(button, .button)').allTextContents())
       assert.ok(reading.includes(label.trim()), label)
     await visit(viewer, 'sites/shop/versions')
-    const link = new URL((await viewer.locator('a[href*="inxt-preview="]').getAttribute('href'))!)
+    const link = new URL((await viewer.locator('a[href*="inxt-preview="]').first().getAttribute('href'))!)
     assert.equal((await fetchSite(edge, link.hostname, `/${link.search}`)).body.toString(), 'draft of shop')
     await inspect(viewer, 'versions')
     const previewsOf = async (name: string, page: Page): Promise<number> =>
