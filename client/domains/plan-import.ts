@@ -50,6 +50,7 @@ const lostRules =
 export async function planImport(imported: ImportedZone, choices: ImportChoices): Promise<ImportPlan> {
   const { domain, label, token, isExact } = choices
   const { proxied } = imported
+  requireProxyTags(imported, choices.proxied)
   if (choices.proxied === undefined) requireNoProxy(domain, proxied, label !== undefined)
   const shown = new Set([...choices.sites, ...(choices.proxied === 'site' ? proxied : [])])
   if (shown.size > 0 && label === undefined)
@@ -126,15 +127,25 @@ export function previewImport(
 /** Makes those checks of an import that need no network. Faults: input/invalid, dns/drops-mail. */
 export function requireImportable(
   domain: string,
-  { sets, proxied }: ImportedZone,
+  imported: ImportedZone,
   choices: { readonly proxied?: ImportChoices['proxied']; readonly dropMx?: boolean | undefined },
 ): void {
+  const { sets, proxied } = imported
+  requireProxyTags(imported, choices.proxied)
   if (choices.proxied === undefined) requireNoProxy(domain, proxied)
   const draft = new Draft(new ChangeLog({ network: '', domain, owner: '' }))
   draft.replaceAll(sets)
   beginZone(draft)
   draft.requireValid()
   if (!choices.dropMx) requireOwnMail(domain, providerRecords(domain, sets))
+}
+
+function requireProxyTags({ lacksProxyTags }: ImportedZone, way: ImportChoices['proxied']): void {
+  if (!lacksProxyTags || way === 'direct') return
+  throw new Fault('input/invalid', "the export does not say which hosts are behind Cloudflare's proxy", {
+    meaning: 'All its addresses would become public.',
+    hint: 'Export the records again, or use --proxied direct to publish the addresses.',
+  })
 }
 
 function requireNoProxy(domain: string, proxied: readonly string[], hasSite = false): void {

@@ -5,6 +5,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { addedRecords } from './added-records.ts'
 import { exportWarnings } from './export-zone.ts'
 import { requireMailKept } from './guard-mail.ts'
+import { requireImportable } from './plan-import.ts'
 import { providerRecords, requireOwnMail } from './provider-records.ts'
 import { notableChanges, readExport } from './read-export.ts'
 import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
@@ -100,12 +101,14 @@ test('lost mail is refused, and a CAA record that blocks certificates gets a war
   assert.match(zoneWarnings('example.com', sets).join(), /mail\.example\.com has no address.*CAA records/)
 })
 
-test('an older export of Cloudflare is known by its notice, and does not mark proxied hosts', () => {
+test('an older export of Cloudflare is known by its notice, and its addresses need consent', () => {
   const notice = ';; This file is intended for use for informational and archival\n'
-  const { lines, warnings } = read(`${notice}@ 3600 SOA @ root 1 7200 3600 86400 3600\nwww 1 A 192.0.2.1\n`)
-  assert.deepEqual(lines, ['www 300 A 192.0.2.1'])
-  assert.match(warnings.join(), /addresses become public/)
-  assert.doesNotMatch(read(notice + cloudflare).warnings.join(), /become public/)
+  const zone = read(`${notice}@ 3600 SOA @ root 1 7200 3600 86400 3600\nwww 1 A 192.0.2.1\n`)
+  assert.deepEqual(zone.lines, ['www 300 A 192.0.2.1'])
+  for (const proxied of [undefined, 'origin'] as const)
+    assert.throws(() => requireImportable('example.com', zone, { proxied }), /does not say which hosts/)
+  requireImportable('example.com', zone, { proxied: 'direct' })
+  assert.equal(read(notice + cloudflare).lacksProxyTags, undefined)
 })
 
 test('a second mail policy at one name gets a warning', () => {

@@ -40,6 +40,8 @@ export interface ImportedZone {
   readonly withoutImplied: readonly string[]
   /** Names that the provider resolves to its own proxy. */
   readonly proxied: readonly string[]
+  /** Set for an older export of Cloudflare, in which any host may be a proxied one. */
+  readonly lacksProxyTags?: boolean
   /** One line per change made. */
   readonly changed: readonly string[]
   /** Lines of `changed` that every import has: the edges replace the provider's SOA, name servers and keys. */
@@ -154,15 +156,13 @@ export function readExport(
     hasNotice,
   )
   const hasHosts = rows.some(({ record }) => record.type === types.A || record.type === types.AAAA)
-  if (hasNotice && hasHosts && !rows.some(({ comment }) => comment.includes('cf-proxied:')))
-    imported.warnings.add(
-      "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
-    )
+  const lacksProxyTags = hasNotice && hasHosts && !rows.some(({ comment }) => comment.includes('cf-proxied:'))
   if ([...lines.values()].some(hasCommentLine)) imported.noteRoutine('lines with only a comment are left out')
   const withoutImplied = lines.get(file)!.flatMap(line => removalLine.exec(line)?.[1] ?? [])
   return {
     ...imported.result(),
     withoutImplied,
+    ...(lacksProxyTags && { lacksProxyTags }),
     warnings: [...notes.map(textOf), ...skipped, ...imported.warnings],
   }
 }
