@@ -103,11 +103,11 @@ export function addDiscovery(program: Command): void {
     'data folder of an edge on this machine that answers the queries (default: `inxt resolver` does)',
   ] as const
 
-  example(storing(discovery.command('enable')), 'inxt discovery enable lab.mysite')
+  example(storing(discovery.command('enable')), 'inxt discovery enable lab.mysite --allow 198.51.100.0/24')
     .description('publish what devices announce on the networks of this machine')
     .argument(...domainArg)
     .option(...edge)
-    .option(...allowOption)
+    .option(...repeatable('--allow <network>', 'clients that may see the devices: a network, or all'))
     .action(async (domain, options) => (await discoveries()).discoveryEnable(domain, options))
 
   example(storing(discovery.command('disable')), 'inxt discovery disable lab.mysite')

@@ -286,7 +286,8 @@ describe('services', { skip }, () => {
     )
     const publish = ['avahi-publish', '-s', 'Büro 2', '_ipp._tcp', '631', 'rp=print']
     await elsewhere.start('printer', 'nsenter', ['-m', '-t', `${daemon.pid}`, ...publish])
-    await inxt('discovery enable lab.mysite')
+    await assert.rejects(inxt('discovery enable lab.mysite'), /everybody would see the local devices/)
+    await inxt('discovery enable lab.mysite --allow all')
     const found = await until('the printer', deadlineMs, async () => {
       const { stdout } = await beside('avahi-browse', '-krptd', 'lab.mysite.inxt', '_ipp._tcp')
       return stdout.split('\n').find(line => line.startsWith('='))

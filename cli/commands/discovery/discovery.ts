@@ -63,13 +63,17 @@ async function devnetEdge({ edges, addressesFile }: Network): Promise<string | u
 }
 
 export async function discoveryEnable(typed: string, options: DiscoveryOptions): Promise<void> {
+  if (options.allow.length === 0)
+    throw new Fault('input/invalid', 'everybody would see the local devices and their private addresses', {
+      hint: 'Name the clients that may see them, such as --allow 198.51.100.0/24, or use --allow all.',
+    })
   const network = await findEdges(options)
   const domain = domainBelow(typed, network.suffix)
   domainPrefix(domain)
   const proxy = await proxyOf(options, network)
   const terminal = options.json ? quiet : createTerminal()
   const session = sessionOptions(options, network, terminal)
-  const allow = options.allow.map(networkOf)
+  const allow = options.allow.includes('all') ? [] : options.allow.map(networkOf)
   const admission = await admitKey(siteOf(domain), proxy.key, session)
   await change(proxy, domains => [
     ...domains.filter(other => other.domain !== domain),
