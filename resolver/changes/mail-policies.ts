@@ -27,7 +27,10 @@ export function garbledPolicies(host: string, { name, type, entries }: RecordSet
     if (kind === undefined) return []
     const what = `the ${kind} record of ${host}`
     const odd = /[^\t -~]/u.exec(text)
-    if (odd === null) return /^v=spf1[^ ]/i.test(text) ? `${what} lacks its spaces` : []
+    if (odd === null)
+      return /^v=spf1[^ ]/i.test(text)
+        ? `${what} lacks its spaces: spaces and no-break spaces outside quotes are dropped`
+        : []
     const code = `U+${odd[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
     const character = noBreakSpaces.includes(odd[0])
       ? 'a no-break space'
