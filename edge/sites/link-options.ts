@@ -16,6 +16,9 @@ export interface ServiceTarget {
   readonly site?: string | undefined
 }
 
+/** Header that counts the calls that led to a request. Edges remove it from the requests of visitors. */
+export const depthField = 'inxt-call-depth'
+
 export const linkKeys = ['buckets', 'services', 'hyperdrive'] as const
 const linksMax = 32
 export const bucketNamePattern = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/

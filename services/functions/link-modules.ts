@@ -3,9 +3,10 @@
 // workerd cannot use TLS through a proxy, so the edge does it (io/tcp-tunnels.ts). These modules replace `startTls`,
 // and the two functions that connect with TLS at once.
 
+import { depthField } from '../../edge/sites/link-options.ts'
+import { withoutTls } from './hyperdrive.ts'
 import { workersModuleName } from './io/background-work.ts'
 import type { Program } from './load-program.ts'
-import { depthField } from './site-calls.ts'
 
 /** A connection to a host below this one continues the connection that has asked for TLS with that label. */
 export const tlsHost = 'tls.invalid'
@@ -100,7 +101,13 @@ for (const name of ${JSON.stringify(hyperdrive)}) {
     throw new Error('Hyperdrive needs the secret ' + name + ', ' + what + ': inxt secret set ' + name)
   }
   env[name] = {
-    get connectionString() { return url() && secret },
+    get connectionString() {
+      const secure = url()
+      if (secure.protocol === 'mysql:' || /[?&]sslmode=(require|verify)/.test(secret)) return secret
+      if (${withoutTls}.test(secret)) return secret
+      secure.searchParams.set('sslmode', 'require')
+      return secure.href
+    },
     get host() { return url().hostname },
     get port() { return Number(url().port) || (url().protocol === 'mysql:' ? 3306 : 5432) },
     get user() { return decodeURIComponent(url().username) },

@@ -5,14 +5,12 @@
 
 import { Fault } from '../../base/fault.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
-import type { ServiceTarget } from '../../edge/sites/link-options.ts'
+import { depthField, type ServiceTarget } from '../../edge/sites/link-options.ts'
 import type { Binding } from './binding-messages.ts'
 import type { FunctionSite } from './function-site.ts'
 import { type Pipeline, sendToPipeline } from './site-assets.ts'
 
 export const callField = 'inxt-call'
-/** Header that counts the calls that led to a request. The runtime propagates it (link-modules.ts). */
-export const depthField = 'inxt-call-depth'
 const depthMax = 16
 
 export interface CallOptions {

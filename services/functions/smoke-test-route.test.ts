@@ -22,7 +22,7 @@ test('a version whose code key cannot be read fails beside a working one, and is
   const wait = () => Promise.reject(new Fault('function/limited', cause))
   const routes = smokeTestRoute(host, {
     files,
-    functions: { optionsOf: wait, find: async () => undefined, request: wait },
+    functions: { programOf: wait, find: async () => undefined, request: wait },
     targetOf: () => assert.fail('no migration may run'),
     pipeline: () => async () => ({ status: liveStatus, fields: [], body: noBody, sizeBytes: 0 }),
     rereadSecrets: async () => {},
@@ -50,7 +50,7 @@ function trying(
   const ofLive = new Map([['_proxy.json', Buffer.from(JSON.stringify({ access }))]])
   const routes = smokeTestRoute(host, {
     files: { read: async root => (root === 'live' ? ofLive : files.read()) },
-    functions: { optionsOf: unused, find: async () => undefined, request: unused },
+    functions: { programOf: unused, find: async () => undefined, request: unused },
     targetOf: unused,
     pipeline:
       () =>
@@ -112,7 +112,7 @@ test('the smoke test of release 0.5.0 reveals neither a redirect nor the error o
   Object.assign(host.sites, { rootOf: () => 'live' })
   const routes = smokeTestRoute(host, {
     files,
-    functions: { optionsOf: async () => undefined, find: async () => undefined } as never,
+    functions: { programOf: async () => undefined, find: async () => undefined } as never,
     targetOf: () => ({}) as never,
     pipeline: () => async request => ({
       status: request.filesOf?.root === 'live' ? 302 : 502,

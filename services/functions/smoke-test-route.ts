@@ -4,7 +4,7 @@
 // Whoever may publish can make any code live, so a smoke test gives no new right. It has its own grant, because edges
 // pass on the grants of uploads, and the code of a preview must not run with these secrets.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { standInAddress } from '../../base/pages/own-requests.ts'
 import { failedStatuses, pageFailures } from '../../base/pages/page-failure.ts'
@@ -32,11 +32,12 @@ import { publisherApi, type TriedPage } from '../publish/api/publisher.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { applyMigrations, type MigrationTarget } from './apply-migrations.ts'
 import type { FunctionRunner } from './io/run-functions.ts'
+import { renamedStores } from './renamed-stores.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
 interface SmokeTestSources {
   readonly files: SiteFiles
-  readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'optionsOf'>
+  readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'programOf'>
   /** Returns the live databases and the log of a site. */
   readonly targetOf: (label: string) => MigrationTarget
   readonly pipeline: () => Handler | undefined
@@ -137,12 +138,27 @@ export function smokeTestRoute(
     return pageOf({ label, root }, startPageOf(label)).then(({ status }) => ({ status }), outcomeOfFault)
   }
 
-  /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
-  async function migrate(label: string, root: string) {
-    const options = await functions.optionsOf({ label, root }).catch(error => {
+  function programOf(label: string, root: string) {
+    return functions.programOf({ label, root }).catch(error => {
       // If the code does not load, the request for the start page reports that.
       if (!isFault(error, 'function/failed')) throw error
     })
+  }
+
+  /** A live version that cannot be read must not keep its repair from going live. */
+  async function findRenamedStores(label: string, root: string): Promise<string[]> {
+    const liveRoot = sites.rootOf(label)
+    if (liveRoot === undefined || liveRoot === root) return []
+    const [live, next] = await Promise.all([
+      programOf(label, liveRoot).catch(withoutFault),
+      programOf(label, root),
+    ])
+    return live && next ? renamedStores(live, next) : []
+  }
+
+  /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
+  async function migrate(label: string, root: string) {
+    const options = (await programOf(label, root))?.options
     const appliedMigrations: string[] = []
     const missingMigrations: MissingMigrations[] = []
     const restorePoints: { database: string; id: string }[] = []
@@ -213,10 +229,18 @@ export function smokeTestRoute(
     return tried
   })
 
-  const migration = serve(publisherApi.migrateVersion, host.publishers, ({ caller: { grant }, params }) => {
-    requireAdmitted(host, grant.name)
-    return migrate(grant.name, formatCid(parseCid(params.root)))
-  })
+  const migration = serve(
+    publisherApi.migrateVersion,
+    host.publishers,
+    async ({ caller: { grant }, params }) => {
+      requireAdmitted(host, grant.name)
+      const root = formatCid(parseCid(params.root))
+      return {
+        ...(await migrate(grant.name, root)),
+        renamedStores: await findRenamedStores(grant.name, root),
+      }
+    },
+  )
 
   const tryVersion = serve(
     publisherApi.tryVersion,

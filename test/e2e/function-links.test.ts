@@ -65,7 +65,7 @@ export default {
     }
   },
 }`
-const database = 'postgres://ann:p%40ss@db.example/shop?sslmode=require'
+const database = 'postgres://ann:p%40ss@db.example/shop'
 const open = { 'origin.ports': '1-65535', 'origin.privateNetworks': '127.0.0.0/8' }
 const files = {
   '_worker.js': worker,
@@ -157,7 +157,7 @@ describe('links of functions', { skip: toolsMissing('bwrap') }, () => {
   })
 
   test('Hyperdrive describes the URL in its secret', async () => {
-    assert.equal(await ask('hyperdrive'), `db.example 5432 ann p@ss shop ${database}`)
+    assert.equal(await ask('hyperdrive'), `db.example 5432 ann p@ss shop ${database}?sslmode=require`)
     assert.match(await ask('unset'), /^failed: .*inxt secret set UNSET/)
   })
 

@@ -23,6 +23,7 @@ import { runSchedules } from '../cron-schedule.ts'
 import { databaseBindings } from '../d1-binding.ts'
 import { timeDistantCalls } from '../distant-calls.ts'
 import type { FunctionSite } from '../function-site.ts'
+import { serversWithTls } from '../hyperdrive.ts'
 import { openNamespaces } from '../key-namespaces.ts'
 import { keyValueBinding } from '../key-value-binding.ts'
 import { watchLargeReads } from '../large-reads.ts'
@@ -196,9 +197,9 @@ export class FunctionRunner {
     })
   }
 
-  /** Returns the options of a version, including the private ones. Faults: function/*. */
-  async optionsOf({ label, root }: FunctionVersion): Promise<Program['options']> {
-    return (await this.#programOf({ label, root, tenure: this.sources.tenureOf(label) })).program.options
+  /** Returns the program of a version, including its private code and options. Faults: function/*. */
+  async programOf({ label, root }: FunctionVersion): Promise<Program> {
+    return (await this.#programOf({ label, root, tenure: this.sources.tenureOf(label) })).program
   }
 
   /** Returns the databases of a version that have migrations. Faults: function/*, and those of `readOptions`. */
@@ -207,7 +208,7 @@ export class FunctionRunner {
     return Object.values(options?.databases ?? {}).filter(({ migrations }) => migrations !== undefined)
   }
 
-  /** Like `optionsOf`, but loads no code, and returns undefined without functions. Faults as `migrationsOf`. */
+  /** Returns the options without loading code, and undefined without functions. Faults as `migrationsOf`. */
   async declaredBy({ label, root }: FunctionVersion): Promise<Program['options'] | undefined> {
     const { files, tenureOf } = this.sources
     const options = await readOptions(files, root)
@@ -387,11 +388,18 @@ export class FunctionRunner {
     const notStarted = new Fault('function/failed', `the functions of ${label} failed at startup`, {
       hint: `The site's owner can find the error in the log: inxt logs ${label}`,
     })
+    const valued = withValues(program, site)
     const process = await startProcess({
       publicFault: this.sources.showsErrors ? undefined : notStarted,
       serveAssets: listener => this.assets.open(listener, filesOf, impaired.resolve),
-      tunnels: new TcpTunnels({ settings, rules, onFailure, onLimit }),
-      program: withValues(program, site),
+      tunnels: new TcpTunnels({
+        settings,
+        rules,
+        onFailure,
+        onLimit,
+        serversWithTls: serversWithTls(valued.options),
+      }),
+      program: valued,
       sandbox,
       startCpuMs: startLimitMs(settings),
       heapMb: Math.round((runawayFactor * settings['functions.memoryBytesMax']) / 1024 ** 2),

@@ -11,6 +11,7 @@ import { connect as connectTls } from 'node:tls'
 import { type Guard, literalOf, lookupBy, NotPublic, publicPartOf } from '../../../base/io/public-address.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { hasPort, type OriginRules } from '../../../edge/io/origin/origin-rules.ts'
+import { mayPrecedeTls } from '../hyperdrive.ts'
 import { tlsIdLength as idLength, tlsHost } from '../link-modules.ts'
 
 export interface TunnelOptions {
@@ -19,6 +20,8 @@ export interface TunnelOptions {
     'functions.requestsMax' | 'functions.tcpPorts' | 'origin.connectMs' | 'origin.idleMs'
   >
   readonly rules: OriginRules
+  /** `HOST:PORT` of the databases to which nothing may be sent without TLS. */
+  readonly serversWithTls?: readonly string[]
   readonly onLimit: () => void
   /** Called with the reason, because the runtime only tells a function that its connection failed. */
   readonly onFailure: (text: string) => void
@@ -70,6 +73,7 @@ export class TcpTunnels {
     if (isTls) return this.#join(client, await this.#startTls(hostname.slice(0, idLength)))
     const host = literalOf(hostname) ?? hostname
     const guard = this.#guardFor(hostname, Number(port))
+    const needsTls = this.#options.serversWithTls?.includes(url.host.toLowerCase())
     // For an IP address, the look-up function is not called.
     if (isIP(host) !== 0 && !guard.permits(host)) throw new NotPublic()
     const socket = connect({
@@ -81,7 +85,7 @@ export class TcpTunnels {
     })
     this.#servers.add(socket)
     socket.once('close', () => this.#servers.delete(socket))
-    this.#join(client, await this.#opened(socket, 'connect'), host)
+    this.#join(client, await this.#opened(socket, 'connect'), host, needsTls)
   }
 
   /** An operator who allows a private network has chosen `origin.ports` for it, so further ports are public only. */
@@ -104,10 +108,17 @@ export class TcpTunnels {
   }
 
   /** With `host`, the connection may change to TLS. */
-  #join(client: Duplex, socket: Socket, host?: string): void {
+  #join(client: Duplex, socket: Socket, host?: string, needsTls = false): void {
     if (client.destroyed) return void socket.destroy()
     const onData = (chunk: Buffer): void => {
       const at = host === undefined ? -1 : chunk.indexOf(this.tlsMarker)
+      if (needsTls && !mayPrecedeTls(at < 0 ? chunk : chunk.subarray(0, at))) {
+        this.#options.onFailure(
+          `no connection to ${host}: Hyperdrive requires TLS. ` +
+            'Turn it on in the driver, or add ?sslmode=disable to the secret',
+        )
+        return void client.destroy()
+      }
       if (at < 0) return void (socket.write(chunk) || client.pause())
       socket.unpipe(client).off('drain', onDrain).off('close', onServerClose).write(chunk.subarray(0, at))
       client

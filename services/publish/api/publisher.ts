@@ -144,6 +144,10 @@ export const publisherApi = defineRoutes({
         v.optional(v.array(v.object({ database: v.string(), id: v.string() }))),
         'The points before these migrations.',
       ),
+      renamedStores: about(
+        v.optional(v.array(v.string())),
+        'A text for each kind of store of which the version drops one that is live, and adds another.',
+      ),
     }),
   },
   keepVersions: {
