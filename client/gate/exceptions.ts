@@ -1,12 +1,20 @@
 // The checks of the gate, and the exceptions that an owner states as `CHECK` or `CHECK:PATTERN`.
 
-const fileChecks = ['ignored-files', 'image-secrets', 'leftover-files', 'lfs-pointers'] as const
+const fileChecks = [
+  'ignored-files',
+  'image-secrets',
+  'leftover-files',
+  'lfs-pointers',
+  'lost-protection',
+] as const
 const checks = [
   ...fileChecks,
   'project-root',
   'mistyped-rules',
   'no-start-page',
   'older-commit',
+  'other-environment',
+  'renamed-store',
   'unfinished-merge',
 ] as const
 

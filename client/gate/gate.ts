@@ -38,12 +38,15 @@ const kinds: Readonly<Record<Check, string>> = {
   'ignored-files': 'private',
   'image-secrets': 'private',
   'project-root': 'private',
+  'lost-protection': 'unprotected',
   'leftover-files': 'incomplete',
   'lfs-pointers': 'incomplete',
   'no-start-page': 'incomplete',
   'unfinished-merge': 'incomplete',
   'mistyped-rules': 'faulty',
   'older-commit': 'outdated',
+  'other-environment': 'meant for another site',
+  'renamed-store': 'faulty',
 }
 const inWorkflow = 'To pass an option, start this workflow by hand, and put it in the input PUBLISH_OPTIONS.'
 

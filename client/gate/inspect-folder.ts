@@ -7,6 +7,7 @@ import { type CopyOptions, findIgnoredCopies } from './ignored-copies.ts'
 import { findIgnoredFiles } from './ignored-files.ts'
 import { findLeftovers, type Leftovers } from './leftover-files.ts'
 import { findLfsPointers } from './lfs-pointers.ts'
+import { type FormerHost, findLostProtection } from './lost-protection.ts'
 import { findMistypedPatterns, findMistypedRules } from './mistyped-rules.ts'
 import { findProjectRoot } from './project-root.ts'
 import { findUnfinishedMerge } from './unfinished-merge.ts'
@@ -15,7 +16,7 @@ import { findUnfinishedMerge } from './unfinished-merge.ts'
 export async function inspectFolder(
   folder: string,
   scan: FolderScan,
-  options: CopyOptions & { readonly leftovers?: Leftovers | undefined },
+  options: CopyOptions & FormerHost & { readonly leftovers?: Leftovers | undefined },
 ): Promise<Flaw[]> {
   const flaws = await Promise.all([
     findProjectRoot(scan),
@@ -24,6 +25,7 @@ export async function inspectFolder(
     options.isConfined ? undefined : findUnfinishedMerge(folder),
     findLeftovers(folder, scan, options.leftovers),
     findLfsPointers(scan),
+    findLostProtection(folder, scan, options),
     findMistypedRules(path => bytesOfFile(scan, path)),
     findMistypedPatterns(ignoreMistakes(folder, options), [...scan.files.keys()]),
   ])

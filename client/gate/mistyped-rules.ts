@@ -27,6 +27,8 @@ export async function findMistypedRules(read: VersionFiles['read']): Promise<Fla
         what: findingText(file, mistake),
         isWarning: mistake.isMinor === true,
         async isIn(live) {
+          // Pages that the line has left public so far are no reason to publish more.
+          if (mistake.isExposing) return false
           // A publication rewrites this file, so the live one does not show its mistakes.
           if (file === optionsFile) return hasFile(live, file)
           inLive ??= live.read(file).then(bytes => mistakesOf(file, bytes))

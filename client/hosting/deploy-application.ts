@@ -40,6 +40,7 @@ import {
 import { refuseEarly } from '../access/refuse-early.ts'
 import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { type GateOptions, passGate } from '../gate/gate.ts'
+import { flawOf } from '../gate/lost-protection.ts'
 import { addressesOf } from '../network/network-profile.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf } from '../operations/signed-request.ts'
@@ -137,6 +138,7 @@ class Deployment {
   async run(): Promise<DeployedApplication> {
     const request = this.#request
     const { project, name, network } = request
+    await passGate((project.compose.lostIsolation ?? []).map(flawOf), request)
     const folderVolumes = await findFolderVolumes(project, this.#before)
     const offers = await this.#findOffers()
     const { owner, sites } = await this.#readNames()

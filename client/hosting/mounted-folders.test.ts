@@ -72,3 +72,17 @@ test('a writable folder with files is refused until the owner chooses', async ()
   await assert.rejects(pack([[]], { folders: { './typo': 'copy' } }), /no service can write to .\/typo/)
   await assert.rejects(pack(mounts, { folders: { './uploads': 'keep' } }), /folders: it must be/)
 })
+
+test('a writable file is refused until it is read-only or a copy', async () => {
+  const mount = './uploads/a.png:/data/a.png'
+  await assert.rejects(pack([[mount]]), { message: /can write to .\/uploads\/a.png/, hint: /reads the file/ })
+  assert.partialDeepStrictEqual(await pack([[`${mount}:ro`]]), [{ copies: [{ isReadOnly: true }] }])
+  assert.partialDeepStrictEqual(await pack([[mount]], { folders: { './uploads/a.png': 'copy' } }), [
+    { copies: [{ isReadOnly: false }] },
+  ])
+})
+
+test('an anonymous volume on several machines is refused until it is a copy', async () => {
+  await assert.rejects(pack([['/data']], { count: 2 }), /\/data is a volume, which needs x-inxt.count 1/)
+  assert.deepEqual((await pack([['/data']], { count: 2, folders: { '/data': 'copy' } }))[0]!.volumes, [])
+})

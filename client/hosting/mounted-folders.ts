@@ -1,4 +1,4 @@
-// Decides what becomes of the owner's folders that services can write to: a volume, or with consent a copy.
+// Decides what becomes of the owner's files and folders that services can write to: a volume, or with consent a copy.
 
 import { readdir, stat } from 'node:fs/promises'
 import { relative, sep } from 'node:path'
@@ -33,10 +33,12 @@ export async function findFolderVolumes(
     ),
   )
   const problems = [...compose.folders.keys()]
+    // An absolute path may be that of an anonymous volume, which only the image declares.
+    .filter(path => !(path.startsWith('/') && compose.folders.get(path) === 'copy'))
     .filter(path => !writable.some(({ source }) => source === pathBeside(file, path)))
     .map(path => `x-inxt.folders: no service can write to ${path}`)
   const volumes = new Map<string, FolderVolume>()
-  const undecided: string[] = []
+  const undecided: { path: string; isFile: boolean }[] = []
   for (const { service, path, source } of writable) {
     const name = volumeNameFor(relative(pathBeside(file, '.'), source).replaceAll(sep, '/'))
     const use = uses.get(source)
@@ -47,20 +49,23 @@ export async function findFolderVolumes(
       volumes.set(source, { name, isSeeded: use === 'volume' && content === 'files' })
       if (Math.max(compose.count, compose.countMax ?? 1) > 1)
         problems.push(`services.${service}.volumes: ${path} would be a volume, which needs x-inxt.count 1`)
-    } else if (use === undefined && content === 'files') {
+    } else if (use === undefined) {
       problems.push(
         `services.${service}.volumes: it can write to ${path}, and would lose that at its next start`,
       )
-      undecided.push(path)
+      undecided.push({ path, isFile: content === 'file' })
     }
   }
   if (problems.length === 0) return volumes
-  const [path = './data'] = undecided
+  const [{ path, isFile } = { path: './data', isFile: false }] = undecided
   throw new Fault('config/invalid', problems.join('\n'), {
-    meaning: 'A machine cannot mount a folder of yours. It gets a volume or a copy.',
-    hint:
-      `If the service only reads the folder, add :ro. x-inxt: { folders: { ${path}: volume } } keeps what it writes, ` +
-      'in a volume that begins with your files. With "copy" in place of "volume", what it writes is thrown away.',
+    meaning: 'A machine cannot mount a file or folder of yours. It gets a volume or a copy.',
+    hint: isFile
+      ? 'If the service only reads the file, add :ro. To keep what it writes, move the file into a folder, mount ' +
+        `that, and set x-inxt: { folders: { FOLDER: volume } }. ` +
+        `With { ${path}: copy }, what it writes is thrown away.`
+      : `If the service only reads the folder, add :ro. x-inxt: { folders: { ${path}: volume } } keeps what it writes, ` +
+        'in a volume that begins with your files. With "copy" in place of "volume", what it writes is thrown away.',
   })
 }
 

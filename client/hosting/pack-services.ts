@@ -83,8 +83,12 @@ class Packer {
     const declared = Object.keys(settings.Volumes ?? {}).map(withoutLastSlash)
     const unnamed = [...new Set([...service.unnamed, ...declared])].filter(path => !mounted.includes(path))
     const isReplicated = Math.max(compose.count, compose.countMax ?? 1) > 1
-    if (isReplicated && unnamed.length > 0)
-      warn(`${name}: each machine has its own ${unnamed.join(', ')}, and loses it with each new version`)
+    const lost = isReplicated ? unnamed.find(path => compose.folders.get(path) !== 'copy') : undefined
+    if (lost !== undefined)
+      throw new Fault('config/invalid', `services.${name}: ${lost} is a volume, which needs x-inxt.count 1`, {
+        meaning: 'Each machine would have its own, and lose it with each new version.',
+        hint: `If what the service writes there may be thrown away, set x-inxt: { folders: { ${lost}: copy } }.`,
+      })
     const volumes: Volume[] = [...service.volumes]
     for (const path of isReplicated ? [] : unnamed)
       volumes.push({ name: volumeNameFor(`${name} ${path}`), path })
@@ -95,8 +99,6 @@ class Packer {
       const volume = 'path' in from ? folderVolumes.get(pathBeside(file, from.path)) : undefined
       if (volume === undefined) {
         copies.push({ entry: await this.#copy(name, copy, [...mounted, ...unnamed]), path, isReadOnly })
-        if (!isReadOnly && 'path' in from)
-          warn(`${name} gets a copy of ${from.path}; what it writes there is lost`)
         continue
       }
       volumes.push({ name: volume.name, path, ...(isReadOnly && { isReadOnly }) })

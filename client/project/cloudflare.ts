@@ -12,6 +12,7 @@ import {
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
 import { exportsDefault, exportsPagesHandler } from '../gate/server-code.ts'
+import { applyCloudflareRules } from './cloudflare-rules.ts'
 import { hasNodeModules, runtimeFlags } from './compatibility-flags.ts'
 import { firstExisting } from './config-files.ts'
 import { openNextBuild } from './detect-framework.ts'
@@ -70,9 +71,12 @@ export async function addCloudflare(
   if (config !== undefined) checkWrangler(draft, config)
   for (const path of [...wranglerFiles, redirectFile, config?.file ?? []].flat()) draft.omit(path)
   await draft.omitByFile('.assetsignore')
+  const worker = draft.folder && firstExisting(draft.folder, workerFiles)
+  const functions = pagesFunctionsOf(draft.root)
+  if (config !== undefined || functions.length > 0 || (worker && hasPagesWorker(draft.folder!)))
+    applyCloudflareRules(draft)
   if (config?.main !== undefined) return addWorker(draft, config, runsTools)
   if (config?.assets?.not_found_handling === 'single-page-application') draft.addFallback()
-  const worker = draft.folder && firstExisting(draft.folder, workerFiles)
   if (worker) {
     const main = join(draft.folder!, worker)
     const code = await bundleWorker(draft.root, entryOf(main, config), bundleOptionsOf(config))
@@ -85,7 +89,6 @@ export async function addCloudflare(
     draft.mayGuardPages = true
     return
   }
-  const functions = pagesFunctionsOf(draft.root)
   if (functions.length > 0) {
     const folder = functionsFolderOf(true)
     const entries = functions.map(path => [`${folder}/${path}`, join(draft.root, 'functions', path)] as const)
@@ -178,9 +181,11 @@ async function importsAmongAssets(draft: SiteDraft, config: Wrangler): Promise<r
   const entry = { prelude: '', main: `import ${JSON.stringify(main)}` }
   const built = await bundleWorker(draft.root, entry, bundleOptionsOf(config)).catch(withoutFault)
   if (built === undefined)
-    draft.notes.push(
-      'the Worker is among the assets, so files that it imports may be public: list them in .assetsignore',
-    )
+    draft.lostProtections.push({
+      name: 'imports',
+      what: 'The Worker is among the assets, and the files that it imports could not be found to leave them out',
+      advice: 'List them in .assetsignore, or move the assets to a folder of their own.',
+    })
   return built?.sources ?? []
 }
 

@@ -3,8 +3,11 @@
 import { isEmpty } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
 
-/** A rule covers everything below its key. A note says what differs here, and a refusal what to do instead. */
-export type KeyRule = 'applied' | 'harmless' | readonly [kind: 'note' | 'refuse', text: string]
+/**
+ * A rule covers everything below its key. A note says what differs here, and a refusal what to do instead. A
+ * `guard` is a refusal of a key that may protect something.
+ */
+export type KeyRule = 'applied' | 'harmless' | readonly [kind: 'note' | 'refuse' | 'guard', text: string]
 
 /** `*` stands for any other name. The items of a list have the keys of the list. */
 export interface KeyTable {
@@ -39,7 +42,7 @@ export function* keysOf(
 }
 
 export function hasRefusedKey(table: KeyTable, value: unknown): boolean {
-  return [...keysOf(table, value)].some(([, rule]) => rule?.[0] === 'refuse')
+  return [...keysOf(table, value)].some(([, rule]) => rule?.[0] === 'refuse' || rule?.[0] === 'guard')
 }
 
 /** `source` names the file. `unknownRule` applies to unknown keys at the top; deeper ones get a note. */
@@ -53,7 +56,7 @@ export function nameKeys(
   for (const [path, known] of new Map(keysOf(table, config))) {
     const rule = known ?? (path.includes('.') ? undefined : unknownRule) ?? ['note', 'the key is unknown']
     if (typeof rule === 'string') continue
-    if (rule[0] === 'refuse') draft.refuse(`${source}: "${path}"`, rule[1])
-    else draft.notes.push(`${source}: "${path}" has no effect: ${rule[1]}`)
+    if (rule[0] === 'note') draft.notes.push(`${source}: "${path}" has no effect: ${rule[1]}`)
+    else draft.refuse(`${source}: "${path}"`, rule[1], rule[0] === 'guard' ? path : undefined)
   }
 }

@@ -2,12 +2,16 @@
 
 import { resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
+import { previews } from '../../edge/sites/environment-file.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import type { FolderRequest } from '../publish/hash-and-upload.ts'
 import { type Project, requireSupported } from './project.ts'
 
 export interface PreparedFolder
-  extends Pick<FolderRequest, 'folder' | 'generated' | 'omitted' | 'bundled' | 'secretFolders'> {
+  extends Pick<
+    FolderRequest,
+    'folder' | 'generated' | 'omitted' | 'bundled' | 'secretFolders' | 'lostProtections' | 'unreadRules'
+  > {
   /** Notes on what was changed or ignored in converting the project to a site. */
   readonly notes: readonly string[]
 }
@@ -24,8 +28,14 @@ export async function prepareFolder(
   folder: string | undefined,
   { skipUnsupported, encrypt }: FolderOptions,
 ): Promise<PreparedFolder> {
-  const { unsupported, notes, ...site } = (await project?.site(folder)) ?? {
+  const {
+    unsupported,
+    notes,
+    lostProtections = [],
+    ...site
+  } = (await project?.site(folder)) ?? {
     folder: folder!,
+    unreadRules: ['firebase.json', 'staticwebapp.config.json'].map(file => resolve(folder!, '..', file)),
     notes: [],
     unsupported: [],
   }
@@ -38,9 +48,15 @@ export async function prepareFolder(
         hint: 'Publish it without --encrypt, and let a middleware check the visitors.',
       },
     )
+  const guards = unsupported.flatMap(({ what, advice, guard }) =>
+    guard === undefined
+      ? []
+      : { name: guard, what: `Edges cannot run ${what}, which may protect the site`, advice },
+  )
   const folders = [site.folder, project?.root ?? [], '.'].flat().map(path => resolve(path))
   return {
     ...site,
+    lostProtections: [...lostProtections, ...guards],
     secretFolders: [...new Set(folders)],
     notes: [...unsupported.map(({ what }) => `left out: ${what}`), ...notes],
   }
@@ -49,5 +65,5 @@ export async function prepareFolder(
 /** Names the environment whose values a preview has, unless they are those of the live version. */
 export function environmentOf({ isWorker, target: { env, liveEnv } }: Project): string | undefined {
   // The build of a Worker learns neither that it is a preview nor its address.
-  return isWorker && env === liveEnv ? undefined : (env ?? 'previews')
+  return isWorker && env === liveEnv ? undefined : (env ?? previews)
 }

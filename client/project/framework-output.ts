@@ -16,6 +16,10 @@ const servers = [
   '.netlify/v1/functions',
   '.netlify/functions-internal',
 ]
+const nextMiddleware = ['middleware', 'proxy', 'src/middleware', 'src/proxy'].flatMap(name => [
+  `${name}.ts`,
+  `${name}.js`,
+])
 const adapters: Readonly<Record<string, string>> = {
   angular: 'Set "outputMode": "static" in angular.json.',
   astro: 'Use the adapter @astrojs/cloudflare, or a static build.',
@@ -36,6 +40,13 @@ export const adviceFor = ({ id = '' }: Framework): string =>
 
 /** Call it for a site without functions so far. Faults: config/invalid, tool/missing. */
 export async function addServer(draft: SiteDraft, framework: Framework): Promise<void> {
+  const middleware = framework.id === 'next' ? firstExisting(draft.root, nextMiddleware) : undefined
+  if (middleware !== undefined && !draft.unsupported.some(({ guard }) => guard === middleware))
+    draft.lostProtections.push({
+      name: middleware,
+      what: 'A static export does not run the middleware of Next.js',
+      advice: `${openNextStep}.`,
+    })
   if (framework.id === 'angular') nameAngularServer(draft, framework)
   const server = framework.id === undefined ? undefined : firstExisting(draft.root, servers)
   if (server === undefined || readdirSync(join(draft.root, server)).length === 0) return

@@ -3,7 +3,7 @@
 import { type KeyRule, type KeyTable, keysWith } from './config-keys.ts'
 
 const ownLimits: KeyRule = ['note', 'the limits of edges apply']
-const byFunction: KeyRule = ['refuse', 'Use a function for this path.']
+const byFunction: KeyRule = ['guard', 'Use a function for this path.']
 
 /** Every function is bundled with what it imports, and runs at every edge. */
 const netlifyFunction: KeyTable = {
@@ -16,7 +16,7 @@ export const netlifyRedirectKeys: KeyTable = {
   ...keysWith('applied', 'from to status force query'),
   ...keysWith(byFunction, 'conditions headers signed sign signing rate_limit'),
   ...keysWith(
-    ['refuse', 'Use the current names: from, to and query.'],
+    ['guard', 'Use the current names: from, to and query.'],
     'origin destination params parameters',
   ),
 }
@@ -39,7 +39,7 @@ const netlifySite: KeyTable = {
   headers: keysWith('applied', 'for values'),
   // Each plugin is named by its package.
   plugins: keysWith('applied', 'package inputs pinned_version'),
-  edge_functions: ['refuse', 'Move each Edge Function to netlify/functions, with its path in `config`.'],
+  edge_functions: ['guard', 'Move each Edge Function to netlify/functions, with its path in `config`.'],
   images: ['note', '/.netlify/images exists only at Netlify'],
   database: ['refuse', 'Use a database that fetch() reaches.'],
   integrations: ['note', 'extensions do not run'],
@@ -57,7 +57,7 @@ export const netlifyCodeKeys: KeyTable = {
     'name generator region nodeBundler nodeVersion externalNodeModules ignoredNodeModules',
   ),
   ...keysWith(ownLimits, 'memory vcpu timeout'),
-  rateLimit: ['refuse', 'Limit the requests in _proxy.json.'],
+  rateLimit: ['guard', 'Limit the requests in _proxy.json.'],
   background: ['refuse', 'Use context.waitUntil().'],
 }
 
@@ -97,11 +97,11 @@ export const vercelKeys: KeyTable = {
   ),
   alias: ['note', '`inxt domain claim` adds a domain'],
   bunVersion: ['note', 'functions run in workerd'],
-  ...keysWith(['refuse', 'Use "redirects", "rewrites" and "headers".'], 'routes bulkRedirectsPath wildcard'),
-  ...keysWith(['refuse', 'Use "buildCommand", and functions in api/.'], 'builds'),
+  ...keysWith(['guard', 'Use "redirects", "rewrites" and "headers".'], 'routes bulkRedirectsPath wildcard'),
+  ...keysWith(['guard', 'Use "buildCommand", and functions in api/.'], 'builds'),
   images: ['refuse', '/_vercel/image exists only at Vercel. Resize the images in the build.'],
   schedules: ['refuse', 'Use "crons".'],
-  proxy: ['refuse', 'The pages that it guards would be public. Use a Worker.'],
+  proxy: ['guard', 'The pages that it guards would be public. Use a Worker.'],
   ...keysWith(
     ['refuse', 'Publish each part as a site or an application of its own.'],
     'services experimentalServices experimentalServicesV2 experimentalServiceGroups daemons relatedProjects',

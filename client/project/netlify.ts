@@ -107,9 +107,22 @@ export async function addNetlify(draft: SiteDraft, config: Netlify, isBuilt: boo
   )
   const edgeFolder = resolve(base, config.build.edge_functions ?? `${netlifyFolder}/edge-functions`)
   for (const path of [netlifyFile, join(base, netlifyFolder), folder, edgeFolder]) draft.omit(path)
-  for (const name of existsSync(edgeFolder) ? readdirSync(edgeFolder) : [])
+  // Frameworks write their middleware to the other two folders.
+  const edgeFolders = [
+    edgeFolder,
+    join(base, '.netlify/edge-functions'),
+    join(base, '.netlify/v1/edge-functions'),
+  ]
+  for (const name of edgeFolders
+    .slice(0, isBuilt ? 3 : 1)
+    .filter(existsSync)
+    .flatMap(one => readdirSync(one)))
     if (!name.startsWith('.'))
-      draft.refuse(`the Edge Function ${name}`, 'Move it to netlify/functions, with its path in `config`.')
+      draft.refuse(
+        `the Edge Function ${name}`,
+        'Move it to netlify/functions, with its path in `config`.',
+        `edge-functions/${name}`,
+      )
   for (const plugin of config.plugins)
     draft.notes.push(`${netlifyFile}: the plugin ${plugin.package} does not run`)
   nameKeys(draft, netlifyFile, netlifyKeys, config.whole)
@@ -117,8 +130,10 @@ export async function addNetlify(draft: SiteDraft, config: Netlify, isBuilt: boo
     draft.notes.push(
       `${netlifyFile}: ${config.sections.map(name => `[context.${name}]`).join(' and ')} applied`,
     )
-  if (base !== draft.root && existsSync(join(base, netlifyFile)))
+  if (base !== draft.root && existsSync(join(base, netlifyFile))) {
     draft.notes.push(`${netlifyFile} in ${config.build.base} is not read: its rules have no effect`)
+    draft.unreadRules.push(join(base, netlifyFile))
+  }
   nameServices(draft)
   const rewrites = addRules(draft, config)
   // The build may write a folder of functions that has another name.
@@ -199,7 +214,7 @@ function addRules(draft: SiteDraft, { redirects, headers }: Netlify): FunctionRe
   }
   const isPassword = (line: string): boolean => /^\s*basic-auth\s*:/i.test(line)
   if (draft.headers.some(isPassword))
-    draft.refuse('the header Basic-Auth', 'Check the password in a function.')
+    draft.refuse('the header Basic-Auth', 'Check the password in a function.', 'Basic-Auth')
   draft.headers = draft.headers.filter(line => !isPassword(line))
   return rewrites
 }

@@ -2,12 +2,15 @@
 //
 // Nothing is written into the project. What a site needs beside the files of the build is generated in memory.
 
-import { existsSync, realpathSync } from 'node:fs'
+import { existsSync, globSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { requireFolder } from '../../content/io/scan-folder.ts'
+import { environmentFile, previews, topLevel } from '../../edge/sites/environment-file.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import type { FormerHost } from '../gate/lost-protection.ts'
 import { recordedEnvironment } from './build-record.ts'
 import {
   type Deployment,
@@ -39,9 +42,10 @@ import { findWrangler } from './run-wrangler.ts'
 import { pathWithin, SiteDraft, type Unsupported } from './site-draft.ts'
 import { addVercel, readVercel, vercelFiles, vercelScript } from './vercel.ts'
 import { addWebFunctions, type WebFunctions } from './web-functions.ts'
+import { isRestricted } from './worker-routes.ts'
 import { checkWrangler, readWrangler, redirectFile, type Wrangler, wranglerFiles } from './wrangler-config.ts'
 
-export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'> {
+export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'>, FormerHost {
   /** For `importVersion`. */
   readonly earlierGenerated: ReadonlyMap<string, Uint8Array>
   readonly folder: string
@@ -301,9 +305,11 @@ export class Project {
    */
   async site(named?: string): Promise<ProjectSite> {
     const { root } = this
-    const wrangler = await readWrangler(root, this.target)
+    const written = await readWrangler(root, this.target)
+    // Wrangler's own development server answers every path, too.
+    const wrangler = written && this.target.isWatched ? { ...written, workers_dev: true } : written
     const folder = this.#folderOf(wrangler, named)
-    await this.#requireEnvironment(wrangler, folder)
+    const environment = await this.#environmentOf(wrangler, folder)
     const draft = await SiteDraft.open(root, folder)
     const { netlify, vercel } = this.#hosts
     const isOwnLayout = draft.has(optionsFile)
@@ -330,6 +336,15 @@ export class Project {
         `${optionsFile} has no effect, because it is not in the published folder. ` +
           'Move it and functions/ to the files that the build copies, such as static/ or public/',
       )
+    const isMisplaced = !draft.has(optionsFile) && existsSync(join(this.base, optionsFile))
+    for (const middleware of isMisplaced ? globSync('functions/**/_middleware.*', { cwd: this.base }) : [])
+      draft.lostProtections.push({
+        name: middleware.replaceAll('\\', '/'),
+        what: 'A middleware outside the published folder does not run',
+        advice: `Move functions/ and ${optionsFile} to the files that the build copies.`,
+      })
+    if (toolsOf !== undefined && pathWithin(toolsOf, root))
+      draft.unreadRules.push(join(toolsOf, netlifyFile), join(toolsOf, 'vercel.json'))
     if (isOwnLayout && wrangler !== undefined)
       draft.notes.push(`${optionsFile} applies instead of ${wrangler.file}`)
     for (const file of [this.#hosts.wrangler?.file ?? [], vercel ? 'vercel.json' : []].flat())
@@ -340,14 +355,20 @@ export class Project {
       'firebase.json',
       'staticwebapp.config.json',
     ]
-    for (const file of unread.flat())
-      if (existsSync(join(root, file)) && !draft.has(file))
-        draft.notes.push(`${file} is not read: its rules have no effect`)
+    for (const file of unread.flat().filter(file => existsSync(join(root, file)) && !draft.has(file))) {
+      draft.notes.push(`${file} is not read: its rules have no effect`)
+      draft.unreadRules.push(join(root, file))
+    }
     if (draft.generated.has(optionsFile)) for (const file of toolFiles) draft.omit(file)
     const earlierGenerated = new Map([...draft.generated, ...(await draft.changedRuleFiles())])
+    const builtFor = JSON.stringify({
+      environment,
+      isRestricted: (!isOwnLayout && isRestricted(wrangler)) || undefined,
+    })
+    if (builtFor !== '{}') draft.generated.set(environmentFile, utf8(builtFor))
     addHashedNames(draft, this.framework)
     await draft.finish()
-    const { generated, omitted, bundled, notes, unsupported } = draft
+    const { generated, omitted, bundled, notes, unsupported, lostProtections, unreadRules } = draft
     return {
       folder: relative('.', folder ?? root) || '.',
       generated,
@@ -356,16 +377,32 @@ export class Project {
       bundled,
       notes,
       unsupported,
+      lostProtections,
+      unreadRules,
     }
   }
 
-  /** Keeps a build for one environment, such as staging, from being published as that of another. */
-  async #requireEnvironment(wrangler: Wrangler | undefined, folder: string | undefined): Promise<void> {
-    const { env = '', isWatched, isPreview } = this.target
+  /** Returns the environment that the version records. */
+  async #environmentOf(
+    wrangler: Wrangler | undefined,
+    folder: string | undefined,
+  ): Promise<string | undefined> {
+    if (this.target.isWatched) return undefined
+    const built = await this.#requireEnvironment(wrangler, folder)
+    if (!this.hasHost) return undefined
+    if (this.isWorker)
+      return built || (Object.keys(this.#hosts.wrangler!.env ?? {}).length > 0 ? topLevel : undefined)
+    if (built === '') return this.isFresh && this.target.isPreview ? previews : undefined
+    return built === 'production' ? undefined : built
+  }
+
+  /** Returns the environment of the build, or ''. Fault input/invalid if the command names another one. */
+  async #requireEnvironment(wrangler: Wrangler | undefined, folder: string | undefined): Promise<string> {
+    const { env = '', isPreview } = this.target
     // Where no environment is named, the project's own build command may choose one.
-    if (isWatched || (this.isFresh && env === '')) return
+    if (this.isFresh && env === '') return wrangler?.builtFor ?? ''
     const builtFor = wrangler?.builtFor ?? (folder && (await recordedEnvironment(folder))) ?? env
-    if (builtFor === env || (isPreview && env === '' && builtFor === 'previews')) return
+    if (builtFor === env || (isPreview && env === '' && builtFor === previews)) return builtFor
     const what = env ? `not built for the environment ${env}` : `built for the environment ${builtFor}`
     const how = wrangler?.builtFor !== undefined && env ? `, with the variable CLOUDFLARE_ENV=${env}` : ''
     throw new Fault('input/invalid', `the project was ${what}`, {

@@ -2,8 +2,10 @@
 
 import { Fault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
+import { isProduction } from '../../edge/sites/environment-file.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
+import { labelFor } from './guess-name.ts'
 import { type ProjectFile, parseProject, projectFileName } from './project-file.ts'
 
 /** Returns an empty project if there is no file. Faults: config/invalid, config/unreadable. */
@@ -23,4 +25,18 @@ export async function siteLabel(typed: string | undefined): Promise<string> {
   const { label } = await normalizeLabel(name)
   requireNotReserved(label)
   return label
+}
+
+/**
+ * Like `siteLabel`, but an environment other than that of the project's site has a site of its own, as at Cloudflare:
+ * `shop-staging`. Faults as `siteLabel`.
+ */
+export async function environmentLabel(typed: string | undefined, env: string | undefined): Promise<string> {
+  const label = await siteLabel(typed)
+  if (env === undefined) return label
+  const { name, env: own } = await readProject()
+  const isOwn = own === undefined ? isProduction(env) : env === own
+  if (isOwn || name === undefined || label !== (await siteLabel(name))) return label
+  const base = own !== undefined && label.endsWith(`-${own}`) ? label.slice(0, -own.length - 1) : label
+  return siteLabel(`${base}-${labelFor(env)}`)
 }

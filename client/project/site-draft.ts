@@ -12,11 +12,14 @@ import { parseHeaders } from '../../edge/sites/headers.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
 import { type UrlStyle, urlStyleLines } from '../../edge/sites/url-style.ts'
+import type { LostProtection } from '../gate/lost-protection.ts'
 
 export interface Unsupported {
   readonly what: string
   /** What to do instead. */
   readonly advice: string
+  /** Set if the part may protect something. Leaving it out then needs an exception with this name. */
+  readonly guard?: string | undefined
 }
 
 /** Returns the path of `path` within `folder` with slashes, '' for the folder itself, and undefined outside it. */
@@ -24,6 +27,14 @@ export function pathWithin(folder: string, path: string): string | undefined {
   const within = relative(folder, path).replaceAll(sep, '/')
   return within === '..' || within.startsWith('../') || isAbsolute(within) ? undefined : within
 }
+
+/** Returns the first path of a rule in a form that an exception can name. */
+export const guardName = (rule: string): string =>
+  rule
+    .trim()
+    .split(/\s/, 1)[0]!
+    .match(/[\w.-]+/g)
+    ?.join('-') ?? 'all'
 
 export class SiteDraft {
   /** Both paths are absolute. A Worker without assets has no folder. */
@@ -34,6 +45,9 @@ export class SiteDraft {
   readonly omitted: string[] = []
   readonly notes: string[] = []
   readonly unsupported: Unsupported[] = []
+  readonly lostProtections: LostProtection[] = []
+  /** Absolute paths of configuration files that are not applied. */
+  readonly unreadRules: string[] = []
   /** Both begin with the lines of the folder's own file. */
   redirects: string[] = []
   headers: string[] = []
@@ -79,14 +93,16 @@ export class SiteDraft {
     this.omitted.push(`/${name}`)
   }
 
-  refuse(what: string, advice: string): void {
-    this.unsupported.push({ what, advice })
+  refuse(what: string, advice: string, guard?: string): void {
+    this.unsupported.push({ what, advice, ...(guard && { guard }) })
   }
 
   /** Adds a line of `_redirects`, or refuses the rule that `source` names if edges would not apply it. */
   addRedirect(line: string, source: string): void {
     const { errors, notes } = parseRedirects(line)
-    if (this.#accepts(source, [...errors, ...notes])) this.redirects.push(line)
+    // Only a forced rule, or one for a role, can withhold a file.
+    const guard = /\d!|\srole=/i.test(line) ? `redirects/${guardName(line)}` : undefined
+    if (this.#accepts(source, [...errors, ...notes], guard)) this.redirects.push(line)
     this.#nameMistakes(source, '_redirects', line)
   }
 
@@ -96,7 +112,13 @@ export class SiteDraft {
       ...fields.map(([name, value]) => `  ${name}: ${value.replace(/\s*\n\s*/g, ' ').trim()}`),
     ]
     const { errors, notes } = parseHeaders(lines.join('\n'))
-    if (this.#accepts(source, [...errors, ...notes.filter(({ line }) => line === 1)]))
+    if (
+      this.#accepts(
+        source,
+        [...errors, ...notes.filter(({ line }) => line === 1)],
+        `headers/${guardName(path)}`,
+      )
+    )
       this.headers.push(...lines)
     this.#nameMistakes(source, '_headers', lines.join('\n'))
   }
@@ -121,11 +143,12 @@ export class SiteDraft {
     this.headers = own.setsTrailingSlash ? [...lines, ...this.headers] : [...this.headers, ...lines]
   }
 
-  #accepts(source: string, [problem]: readonly { readonly what: string }[]): boolean {
+  #accepts(source: string, [problem]: readonly { readonly what: string }[], guard?: string): boolean {
     if (problem === undefined) return true
     this.refuse(
       `${source} (${problem.what.replace(/^skipped: /, '')})`,
       'Rewrite the rule, or use a function.',
+      guard,
     )
     return false
   }

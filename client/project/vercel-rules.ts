@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'
 import { hasRefusedKey } from './config-keys.ts'
 import { vercelRuleKeys } from './host-keys.ts'
-import type { SiteDraft } from './site-draft.ts'
+import { guardName, type SiteDraft } from './site-draft.ts'
 import { exceptionsOf, plainRules } from './vercel-patterns.ts'
 import { type FunctionHeaders, type FunctionRewrite, prefixOf } from './web-functions.ts'
 
@@ -40,6 +40,7 @@ export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctio
       draft.refuse(
         `${what}, whose pattern they cannot match exactly`,
         'Use :name, :name*, :name+ and (a|b), or a function.',
+        `${takesFolder ? 'headers' : 'redirects'}/${guardName(source)}`,
       )
     return converted ?? []
   }

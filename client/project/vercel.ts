@@ -37,6 +37,7 @@ const packageScripts = v.object({ scripts: v.optional(recordOf(v.string(), v.unk
 
 export type Vercel = Infer<typeof schema>
 
+const middlewareFiles = ['ts', 'js', 'mjs', 'mts'].map(ending => `middleware.${ending}`)
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 const webForm = 'Export GET, POST or a default object with fetch, which take a Request and return a Response.'
 
@@ -97,20 +98,22 @@ async function applyIgnoreFile(draft: SiteDraft, hasBuild: boolean): Promise<(pa
 export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: boolean): Promise<WebFunctions> {
   for (const path of [...vercelFiles, 'api']) draft.omit(path)
   const isIgnored = await applyIgnoreFile(draft, hasBuild)
-  nameKeys(draft, 'vercel.json', vercelKeys, config, ['refuse', 'The key is unknown. Remove it.'])
+  nameKeys(draft, 'vercel.json', vercelKeys, config, ['guard', 'The key is unknown. Remove it.'])
   for (const [glob, { runtime }] of Object.entries(config.functions))
     if (runtime !== undefined && !/^(@vercel\/node|nodejs|edge)/.test(runtime))
       draft.refuse(
         `vercel.json: the runtime ${runtime} of ${glob}`,
         'Functions are JavaScript or TypeScript.',
       )
-  if (existsSync(join(draft.root, 'vercel.ts'))) draft.refuse('vercel.ts', 'Write its result to vercel.json.')
-  const middleware = firstExisting(draft.root, ['middleware.ts', 'middleware.js'])
+  if (existsSync(join(draft.root, 'vercel.ts')))
+    draft.refuse('vercel.ts', 'Write its result to vercel.json.', 'vercel.ts')
+  const middleware = firstExisting(draft.root, middlewareFiles)
   if (middleware !== undefined) {
     draft.omit(middleware)
     draft.refuse(
       `the Routing Middleware ${middleware}`,
       'The pages that it guards would be public. Use a Worker.',
+      middleware,
     )
   }
   const functions = await readFunctions(

@@ -1,6 +1,7 @@
 // The code that runs around a Worker: it adds the bindings that edges lack, and does what Cloudflare does before it.
 
 import { navigationPrefersAssets } from './compatibility-flags.ts'
+import { isRestricted, refusalOfVisitors } from './worker-routes.ts'
 import { type Wrangler, withSundayAsZero } from './wrangler-config.ts'
 
 export interface EntryOptions {
@@ -71,7 +72,9 @@ export function entryOf(
   const {
     isListener,
     globals = [],
-    before = hasFallback && !assets?.run_worker_first && navigationPrefersAssets(config!) && navigation,
+    before = isRestricted(config)
+      ? refusalOfVisitors(config)
+      : hasFallback && !assets?.run_worker_first && navigationPrefersAssets(config!) && navigation,
   } = options
   const binding = (name: string | undefined, value: string): string =>
     name === undefined ? '' : `env[${JSON.stringify(name)}] = ${value}\n`

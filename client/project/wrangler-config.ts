@@ -9,6 +9,7 @@ import { placementSchema } from '../../edge/sites/function-routes.ts'
 import { flagNotes } from './compatibility-flags.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
+import { isRestricted, publicPathsOf, routeSchemas } from './worker-routes.ts'
 import { databaseSchemas } from './wrangler-databases.ts'
 import { checkKeys } from './wrangler-keys.ts'
 import { checkLinks, linkOptionsOf, linkSchemas } from './wrangler-links.ts'
@@ -22,7 +23,9 @@ const textsByName = v.optional(recordOf(v.string(), v.string()))
 const environment = {
   vars: v.optional(recordOf(v.string(), v.unknown())),
   kv_namespaces: v.optional(v.array(v.object({ binding: v.string(), id: v.optional(v.unknown()) }))),
-  compatibility_date: v.optional(v.string('must be a date in quotes')),
+  compatibility_date: v.optional(
+    v.pipe(v.string('must be a date in quotes'), v.isoDate('must be a date such as 2026-12-01')),
+  ),
   compatibility_flags: texts,
   ...linkSchemas,
   ...databaseSchemas,
@@ -31,6 +34,7 @@ const schema = v.looseObject({
   ...environment,
   name: v.optional(v.string()),
   main: v.optional(v.string()),
+  ...routeSchemas,
   pages_build_output_dir: v.optional(v.string()),
   assets: v.optional(
     v.object({
@@ -156,13 +160,18 @@ export function assetsFolderOf({
 export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   const { file, section } = config
   checkKeys(draft, file, config.written)
-  if (config['workers_dev'] === false)
+  const paths = publicPathsOf(config)
+  if (isRestricted(config))
     draft.notes.push(
-      isEmpty(config['route']) && isEmpty(config['routes'])
-        ? `${file}: this Worker has no public address at Cloudflare ("workers_dev" is false), but HERE ANYBODY CAN ` +
-            'CALL IT under the name of the site. If it trusts its callers, make it check a secret first'
-        : `${file}: "workers_dev" has no effect; the site also answers under its name in the network`,
+      `${file}: as at Cloudflare, this Worker answers only ${['service bindings', ...paths!].join(', ')}. ` +
+        'To open it to all visitors, set "workers_dev" to true',
     )
+  else if (paths !== undefined)
+    draft.lostProtections.push({
+      name: 'workers_dev',
+      what: `Edges serve all assets to everybody, but ${file} gives visitors ${paths.join(', ') || 'no route'}`,
+      advice: 'If the site is public, set "workers_dev" to true.',
+    })
   const unused = Object.keys(config.env ?? {}).filter(
     name => name !== 'preview' && (name !== 'production' || config.pages_build_output_dir === undefined),
   )
@@ -180,8 +189,9 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   draft.notes.push(...flagNotes(config).map(note => `${file}: ${note}`))
   for (const [id, same] of Map.groupBy(config.kv_namespaces ?? [], ({ id }) => id))
     if (id && same.length > 1)
-      draft.notes.push(
-        `${file}: ${same.map(({ binding }) => binding).join(', ')} have the same id, but separate keys here`,
+      draft.refuse(
+        `${file}: the same id for ${same.map(({ binding }) => binding).join(', ')}`,
+        'Each binding has its own keys here, so use one name in the code.',
       )
   checkLinks(draft, config)
   const stores = [config.kv_namespaces ?? [], config.d1_databases ?? []].flat().map(({ binding }) => binding)

@@ -8,12 +8,13 @@ import type { SiteDraft } from './site-draft.ts'
 type Verdict =
   | { readonly kind: 'applied' | 'harmless' }
   | { readonly kind: 'noted'; readonly instead: string }
-  | { readonly kind: 'refused'; readonly product?: string; readonly advice: string }
+  | { readonly kind: 'refused'; readonly product?: string; readonly advice: string; readonly guards?: true }
 
 const each = (paths: string, verdict: Verdict) => paths.split(/\s+/).map(path => [path, verdict] as const)
 const noted = (paths: string, instead: string) => each(paths, { kind: 'noted', instead })
 const refused = (paths: string, product: string, advice = useFetch) =>
   each(paths, { kind: 'refused', product, advice })
+const guard = (paths: string, advice: string) => each(paths, { kind: 'refused', advice, guards: true })
 
 const useFetch = 'Remove the key, or reach the service by fetch().'
 const useStore = 'Keep the data in D1 or in a KV namespace.'
@@ -29,12 +30,12 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
     kv_namespaces.binding hyperdrive.binding r2_buckets.binding r2_buckets.bucket_name r2_buckets.jurisdiction
     services.binding services.service services.entrypoint services.environment services.props
     d1_databases.binding d1_databases.database_name d1_databases.migrations_dir d1_databases.migrations_table
-    d1_databases.migrations_pattern placement.mode`,
+    d1_databases.migrations_pattern placement.mode workers_dev`,
     { kind: 'applied' },
   ),
   // Settings for the account, Wrangler's own commands, or Cloudflare's metrics.
   ...each(
-    `$schema account_id workers_dev preview_urls dev keep_vars upload_source_maps send_metrics usage_model
+    `$schema account_id preview_urls dev keep_vars upload_source_maps send_metrics usage_model
     python_modules first_party_worker dependencies_instrumentation build.watch_dir access.dev legacy_env
     topLevelName configPath userConfigPath definedEnvironments targetEnvironment
     observability.enabled observability.head_sampling_rate observability.issues observability.logs.enabled
@@ -50,22 +51,18 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
   ...noted('limits.cpu_ms', 'by default, edges allow 50 ms of CPU time on average, and 1 s at once'),
   ...noted('limits.subrequests', 'edges limit only how many requests run at once'),
   ...noted(
-    'logpush observability.logs.destinations observability.traces.destinations observability.redact_query_string',
+    'logpush observability.logs.destinations observability.traces.destinations',
     'edges keep the log as it is, and `inxt logs` shows it',
   ),
   ...noted('cache', 'the Worker runs for every request, and can use the Cache API'),
-  ...noted('compliance_region', 'any edge of the network may run the Worker'),
   ...noted(
     'placement.hint placement.region placement.host placement.hostname',
     "with `placement`, the Worker runs at the site's home edge",
   ),
   ...noted('migrations', 'edges have no Durable Objects'),
   ...noted('previews.*', 'previews have the settings of the site, with data of their own'),
-  ...refused(
-    'd1_databases.jurisdiction',
-    'a data jurisdiction',
-    'Remove the key if any edge may store the data.',
-  ),
+  ...guard('d1_databases.jurisdiction compliance_region', 'Remove the key if any edge may store the data.'),
+  ...guard('observability.redact_query_string', 'Remove the key if the log may contain query strings.'),
   ...refused('durable_objects', 'Durable Objects', useStore),
   ...refused('exports', 'Durable Objects, Workflows and other exports', useStore),
   ...refused('queues', 'Queues', useSchedule),
@@ -105,7 +102,7 @@ export function verdictOf(path: string): Verdict | 'parent' | undefined {
 /** An unknown key at the top is refused, so a new kind of binding is too. */
 export function checkKeys(draft: SiteDraft, file: string, keys: object, parent = ''): void {
   for (const [key, value] of Object.entries(keys)) {
-    if (isEmpty(value)) continue
+    if (isEmpty(value) || (key === 'compliance_region' && value === 'public')) continue
     const path = parent + key
     const unknown: Verdict =
       parent === '' ? { kind: 'refused', advice: useFetch } : { kind: 'noted', instead: 'the key is unknown' }
@@ -121,7 +118,11 @@ export function checkKeys(draft: SiteDraft, file: string, keys: object, parent =
         ([, name]) => name,
       )
       const details = [verdict.product, names.join(', ')].filter(Boolean).join(': ')
-      draft.refuse(`${file}: "${path}"${details === '' ? '' : ` (${details})`}`, verdict.advice)
+      draft.refuse(
+        `${file}: "${path}"${details === '' ? '' : ` (${details})`}`,
+        verdict.advice,
+        verdict.guards && path,
+      )
     }
   }
 }

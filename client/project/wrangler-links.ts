@@ -51,6 +51,7 @@ export function checkLinks(draft: SiteDraft, config: Links & { readonly file: st
       draft.refuse(
         `${file}: "jurisdiction" of ${binding}`,
         'Remove the key if any edge may store the objects.',
+        'r2_buckets.jurisdiction',
       )
   }
   for (const target of services) {
@@ -63,14 +64,9 @@ export function checkLinks(draft: SiteDraft, config: Links & { readonly file: st
         )
     if (service === name) continue
     if (isServiceName(service))
-      draft.notes.push(
-        `${binding} calls the site ${service}, which must have the same owner, and is public like any site`,
-      )
+      draft.notes.push(`${binding} calls the site ${service}, which must have the same owner`)
     else draft.refuse(`${file}: "service" of ${binding} (${service})`, 'Write the name of one of your sites.')
   }
   for (const { binding } of hyperdrive)
-    draft.notes.push(
-      `${binding} is the URL in a secret, without a pool, and with TLS only if the driver asks for it: ` +
-        `inxt secret set ${binding}`,
-    )
+    draft.notes.push(`${binding} is the URL in a secret, without a pool: inxt secret set ${binding}`)
 }

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { stackTranslator } from '../../content/source-lines.ts'
+import { parseHeaders } from '../../edge/sites/headers.ts'
 import { prepareFolder } from './folder-request.ts'
 import { type BuildTarget, Project, type ProjectSite } from './project.ts'
 import { SiteDraft } from './site-draft.ts'
@@ -75,17 +76,82 @@ test('an unknown placement gets a note and no effect, because release 0.8.0 publ
   }
 })
 
-test('a Worker that is private at Cloudflare gets a warning', async t => {
+test('a Worker answers visitors only at the paths that Cloudflare routes to it', async t => {
   const rows = [
-    [{ workers_dev: false }, true],
-    [{ workers_dev: false, routes: [] }, true],
-    [{ workers_dev: false, routes: ['shop.example/*'] }, false],
-    [{}, false],
+    [{ workers_dev: false }, ''],
+    [{ workers_dev: false, routes: [] }, ''],
+    [{ routes: ['shop.example/api/*', { pattern: '*.shop.example/hook', zone_name: 'a' }] }, '/api/a /hook'],
+    [{ workers_dev: true, route: 'shop.example/api/*' }, '/ /api/a /hook'],
+    [{ workers_dev: false, routes: ['shop.example/*'] }, '/ /api/a /hook'],
+    [{ workers_dev: false, routes: [{ pattern: 'shop.example', custom_domain: true }] }, '/ /api/a /hook'],
+    [{}, '/ /api/a /hook'],
   ] as const
-  for (const [config, isWarned] of rows) {
-    const { notes } = await (await projectOf(t, worker(config))).site()
-    assert.equal(/ANYBODY CAN CALL IT/.test(notes.join()), isWarned, JSON.stringify(config))
+  const answering = async (config: object, headers = {}, target?: BuildTarget): Promise<string> => {
+    const files = worker(config, 'export default { fetch: () => new Response() }')
+    const { generated } = await (await projectOf(t, files, target)).site()
+    const code = fromUtf8(generated!.get('_worker.js')!)!.replace(
+      'cloudflare:workers',
+      'data:text/javascript,export const env = {}',
+    )
+    const { default: main } = await import(`data:text/javascript,${encodeURIComponent(code)}`)
+    const paths = ['/', '/api/a', '/hook']
+    const answers = await Promise.all(
+      paths.map(path => main.fetch(new Request(`http://a${path}`, { headers }))),
+    )
+    return paths.filter((_, i) => answers[i].ok).join(' ')
   }
+  for (const [config, open] of rows) assert.equal(await answering(config), open, JSON.stringify(config))
+  assert.equal(await answering({ workers_dev: false }, { 'inxt-call-depth': '1' }), '/ /api/a /hook')
+  assert.equal(await answering({ workers_dev: false }, {}, { isWatched: true }), '/ /api/a /hook')
+  const withAssets = { ...worker({ workers_dev: false, assets: { directory: 'public' } }), 'public/a': '' }
+  assert.equal((await (await projectOf(t, withAssets)).site()).lostProtections![0]!.name, 'workers_dev')
+})
+
+test('redirects take precedence over files, and repeated headers are joined', async t => {
+  const files = {
+    'public/secret.html': '',
+    'public/_redirects': '/members/* /login\n/secret /login 307 # a\n/a /b 200\n/* /index.html 200',
+    'public/_headers': '/*\n  Content-Security-Policy: a\n/app/*\n  Content-Security-Policy: b',
+  }
+  const pages = { ...files, 'wrangler.json': { pages_build_output_dir: 'public' } }
+  const { generated } = await (await projectOf(t, pages)).site()
+  assert.deepEqual(fromUtf8(generated!.get('_redirects')!)!.trim().split('\n'), [
+    '/members/* /login 302!',
+    '/secret /login 307!',
+    '/a /b 200!',
+    '/* /index.html 200',
+    '/secret.html /login 307!',
+  ])
+  const { headers } = parseHeaders(fromUtf8(generated!.get('_headers')!)!)
+  assert.deepEqual(headers.find({ segments: ['app', 'a'] })!.set, [['Content-Security-Policy', 'a, b']])
+  assert.deepEqual(headers.overlaps(), [])
+  const netlify = await projectOf(t, { ...files, 'netlify.toml': 'build.publish = "public"' })
+  assert.equal((await netlify.site()).generated!.size, 0)
+})
+
+test('a version records its environment', async t => {
+  const recorded = async (files: Files, target?: BuildTarget, isFresh = false) => {
+    const project = Object.assign(await projectOf(t, files, target), { isFresh })
+    const bytes = (await project.site()).generated!.get('_environment.json')
+    return bytes && JSON.parse(fromUtf8(bytes)!).environment
+  }
+  const two = worker({ env: { production: {}, staging: {} } })
+  assert.equal(await recorded(worker({})), undefined)
+  assert.equal(await recorded(two), 'top-level')
+  assert.equal(await recorded(two, { isPreview: true }, true), 'top-level')
+  assert.equal(await recorded(two, { liveEnv: 'production' }), 'production')
+  assert.equal(await recorded(two, { env: 'staging', isPreview: true }), 'staging')
+  const netlify = { 'netlify.toml': 'build.publish = "public"\n[context.staging]', 'public/index.html': '' }
+  assert.equal(await recorded(netlify, { env: 'production', isPreview: true }, true), undefined)
+  assert.equal(await recorded(netlify, { isPreview: true }, true), 'previews')
+  assert.equal(await recorded(netlify, { env: 'staging' }), 'staging')
+})
+
+test("a malformed date is blamed on Wrangler's file", async t => {
+  for (const date of ['2025-1-1', '2025-13-01', 20_250_101])
+    await assert.rejects(projectOf(t, worker({ compatibility_date: date })), {
+      message: /^wrangler.json: .*compatibility_date.* must be a date/,
+    })
 })
 
 test('an environment inherits settings, but neither variables nor bindings', async t => {

@@ -12,6 +12,7 @@ import { publishingRefusal, readRights, type SiteRights } from '../access/rights
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { checkFiles, inspectCommit } from '../gate/check-version.ts'
 import { passGate } from '../gate/gate.ts'
+import { checkEnvironment } from '../gate/other-environment.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
@@ -81,6 +82,7 @@ export async function planPublication(
   const unasked = { ...request, askFirst: undefined }
   const commit = { root: formatCid(next.root), commit: request.source?.commit }
   await checkFiles(site, next, isLive, unasked)
+  if (isLive) await checkEnvironment(site, next, unasked)
   if (isLive) await passGate(await inspectCommit(site, commit, request), unasked)
   const changes = await compareVersions(
     { root: live === undefined ? undefined : parseCid(live), get: blocks.get },

@@ -11,7 +11,9 @@ import { type EdgeReport, edgeReports, requireLive } from '../edges/status.ts'
 import type { SiteKey } from '../encryption/site-key.ts'
 import { checkFiles } from '../gate/check-version.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
+import type { FormerHost } from '../gate/lost-protection.ts'
 import type { CommitOptions } from '../gate/older-commit.ts'
+import { checkEnvironment, type EnvironmentOptions } from '../gate/other-environment.ts'
 import type { PrivateValueOptions } from '../gate/private-values.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network/network-profile.ts'
 import { openToRead } from '../network/open-to-read.ts'
@@ -32,6 +34,8 @@ export interface FolderRequest
   extends SessionOptions,
     SelectionOptions,
     PrivateValueOptions,
+    FormerHost,
+    Pick<EnvironmentOptions, 'siteEnvironment'>,
     Omit<CommitOptions, 'onWarning'> {
   readonly folder: string
   readonly name: string
@@ -112,6 +116,12 @@ export async function prepareUpload(
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
   await checkFiles(liveSiteOf(session, name), { ...localTree(imported), ...imported }, isLive, request)
+  if (isLive)
+    await checkEnvironment(
+      liveSiteOf(session, name),
+      { ...localTree(imported), root: imported.root },
+      request,
+    )
   const sameKey = request.newKey ? undefined : request.siteKey
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   if (owned.isNew) await request.onRegistered?.()

@@ -6,12 +6,15 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { previews } from '../../edge/sites/environment-file.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { checkPromotion } from '../gate/check-version.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
 import type { CommitOptions } from '../gate/older-commit.ts'
+import { checkEnvironment } from '../gate/other-environment.ts'
 import { notePublished } from '../gate/published-here.ts'
+import { listPreviews } from '../io/preview-list.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
@@ -81,6 +84,10 @@ export async function switchVersion(
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
   await checkReleases(session, cid, request.allowEarlierEdges)
+  const { builtFor } = (await listPreviews()).find(preview => preview.cid === root) ?? {}
+  // A rollback can name a preview too. A plain one may have the same files as an earlier version.
+  if (!isReturn || (builtFor ?? previews) !== previews)
+    await checkEnvironment(liveSiteOf(session, name), { ...next, builtFor }, request)
   const commit = isReturn ? undefined : await checkPromotion(liveSiteOf(session, name), next, request)
   if (!isReturn) await confirmPreviewBuild(request, name, versionFiles(blocks.get, cid))
   const { keyId } = await readAccess(blocks.get, cid)

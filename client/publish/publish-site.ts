@@ -31,6 +31,9 @@ export interface PublishOptions
       | 'liveBeforeBuild'
       | 'startedAt'
       | 'flaws'
+      | 'lostProtections'
+      | 'unreadRules'
+      | 'siteEnvironment'
     >,
     SiteChoices {
   /** Skip features of another host's project that edges cannot run, instead of failing the publication. */

@@ -5,7 +5,6 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { versionId } from '../../edge/sites/version-hosts.ts'
 import { readRights } from '../access/rights.ts'
 import { liveEdges } from '../edges/status.ts'
-import { listPreviews } from '../io/preview-list.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { addressesOf } from '../network/network-profile.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
@@ -100,12 +99,6 @@ async function switchTo(
   const root = await rootOf(request.version, request)
   const { refuseVolumeMove } = await import('../hosting/read-application.ts')
   await refuseVolumeMove(request.network, name, root, request.openWallet)
-  const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
-  if (builtFor !== 'production')
-    request.onWarning?.(
-      `This version was built for ${builtFor}, and keeps those values, databases and buckets. ` +
-        '`inxt publish` rebuilds it.',
-    )
   return switchVersion({ ...request, name, root }, kind)
 }
 

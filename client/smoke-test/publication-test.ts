@@ -11,6 +11,7 @@ import { counted } from '../../base/text/counted.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { VisitedPage } from '../../services/publish/api/smoke-test.ts'
+import type { GateOptions } from '../gate/gate.ts'
 import { DataChanges } from '../key-value/sql/data-changes.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { createSteps } from '../operations/progress.ts'
@@ -80,7 +81,7 @@ const what = 'the new version'
 
 export class PublicationTest implements Disposable {
   readonly #session: Session
-  readonly #options: SessionOptions
+  readonly #options: SessionOptions & GateOptions
   readonly #next: NextVersion
   readonly #smokeTest: VersionSmokeTest
   readonly #ended = new AbortController()
@@ -91,7 +92,7 @@ export class PublicationTest implements Disposable {
   #missing: readonly Page[] = []
 
   /** Starts to read what visitors have requested. */
-  constructor(session: Session, options: SessionOptions, next: NextVersion) {
+  constructor(session: Session, options: SessionOptions & GateOptions, next: NextVersion) {
     this.#session = session
     this.#options = options
     this.#next = next
@@ -117,7 +118,7 @@ export class PublicationTest implements Disposable {
       if (isTested && (hasFunctions || !this.#isLiveAlready))
         return await this.#withRemovedPages(await this.#deployTested(deployment, changes))
       await deployment.prepare?.()
-      if (hasFunctions && !name.isNew) await this.#smokeTest.migrate(changes, false)
+      if (hasFunctions && !name.isNew) await this.#smokeTest.migrate(changes, false, this.#options)
       return await this.#withRemovedPages(await deployment.goLive())
     } catch (error) {
       throw changes.explained(error, name.label)
@@ -224,7 +225,7 @@ export class PublicationTest implements Disposable {
   ): Promise<string> {
     const smokeTest = this.#smokeTest
     const { hasFunctions } = await this.#traits
-    if (hasFunctions) await smokeTest.migrate(changes, !this.#isLiveAlready)
+    if (hasFunctions) await smokeTest.migrate(changes, !this.#isLiveAlready, this.#options)
     if (this.#isLiveAlready && changes.isEmpty) return 'this version is live already'
     const worked = workingPages(before)
     if (worked.length === 0) return 'note: no page of the live version works, so the new one is not tested'

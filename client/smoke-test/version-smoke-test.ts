@@ -9,6 +9,7 @@ import { grantLifeMsMax, smokeTestRoot } from '../../registry-contract/signed/up
 import { refuseMissingMigrations } from '../../services/key-value/api/missing-migrations.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { signedGrant } from '../access/signed-grant.ts'
+import { type Finding, type GateOptions, passGate } from '../gate/gate.ts'
 import type { PrivateEdges } from '../io/private-edges.ts'
 import type { DataChanges } from '../key-value/sql/data-changes.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -29,6 +30,15 @@ const migrationMs = 120_000
 const pageMs = 30_000
 /** More than one, because an edge may be busy. */
 const failuresMax = 2
+
+const renamedStoreFinding = (stores: string): Finding => ({
+  check: 'renamed-store',
+  what: `The version replaces ${stores}, which has none of its data`,
+  advice:
+    'Keep the name of a KV binding. ' +
+    'For D1 and R2, keep "database_name" and "bucket_name", or set them to the live names.',
+  isTemporary: true,
+})
 
 export class VersionSmokeTest {
   readonly #session: SmokeTestSession
@@ -95,9 +105,9 @@ export class VersionSmokeTest {
 
   /**
    * Applies the migrations of the version. Missing ones are refused if `isStrict`, and noted otherwise.
-   * Faults: publish/broken, wallet/*.
+   * Faults: publish/broken, wallet/*, and those of `passGate` for a renamed store.
    */
-  async migrate(changes: DataChanges, isStrict: boolean): Promise<void> {
+  async migrate(changes: DataChanges, isStrict: boolean, gate: GateOptions): Promise<void> {
     const { account, steps } = this.#session
     const label = this.#label
     // A printed transaction may never be sent.
@@ -113,6 +123,7 @@ export class VersionSmokeTest {
       if (answer === undefined) continue
       changes.add(answer.appliedMigrations, answer.restorePoints)
       for (const line of answer.appliedMigrations) await steps.note(line)
+      await passGate((answer.renamedStores ?? []).map(renamedStoreFinding), gate)
       if (isStrict) refuseMissingMigrations(label, answer.missingMigrations)
       for (const { database, cause, isUndone } of answer.missingMigrations) {
         const command = `\`inxt db migrate ${label} --database ${database}\``

@@ -13,6 +13,8 @@ import { type LineError, linesOf } from './redirects.ts'
 export interface Mistake extends LineError {
   /** The line loses neither protection nor data, so it only gets a warning. */
   readonly isMinor?: boolean
+  /** The line asks for a login that edges do not apply. */
+  readonly isExposing?: boolean
 }
 
 const finders: Readonly<Record<string, (text: string) => Iterable<Mistake>>> = {
@@ -58,7 +60,8 @@ function* inHeaders(text: string): Generator<Mistake> {
     const hasFields = end > i + 1
     const isMinor = !lines.slice(i, end).some(one => protects(one.text))
     const what = isPath ? pathMistake(text.replace(/^https?:\/\/[^/]*/i, '')) : fieldMistake(text)
-    if (/^basic-auth\s*:/i.test(text)) yield { line, what: `edges ignore Basic-Auth, ${staysPublic}` }
+    if (/^basic-auth\s*:/i.test(text))
+      yield { line, what: `edges ignore Basic-Auth, ${staysPublic}`, isExposing: true }
     else if (isPath && /^\/\/|^\/\*.*\*\/$/.test(text) && (/\s/.test(text) || !hasFields))
       yield { line, what: `this line is read as a path: ${otherComment}`, isMinor: isMinor || !hasFields }
     else if (what !== undefined) yield { line, what: isPath ? `the path ${what}` : what, isMinor }
@@ -102,7 +105,8 @@ function* inRedirects(text: string): Generator<Mistake> {
     const isRepair = from.slice(0, -1).replace(/\/$/, '') === to.replace(/\/$/, '')
     // Only a forced rule or an error status hides something, and it does so whatever its target is.
     const isExposing = /[,;]$/.test(from) && !isRepair && /\s(4\d\d|\d{3}!)(\s|$)/.test(whole)
-    if (/\srole=/i.test(whole.replace(/\s#.*/, ''))) yield { line, what: `edges ignore Role, ${staysPublic}` }
+    if (/\srole=/i.test(whole.replace(/\s#.*/, '')))
+      yield { line, what: `edges ignore Role, ${staysPublic}`, isExposing: true }
     else if (from === '//')
       yield { line, what: `this line is read as a rule: ${otherComment}`, isMinor: true }
     else if (/[,;]$/.test(to) || (/[,;]$/.test(from) && !isRepair))

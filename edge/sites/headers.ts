@@ -1,7 +1,8 @@
 // Parser for a site's `_headers`: paths, each followed by header fields to set or remove.
 //
 // As with Netlify and Cloudflare Pages, all matching blocks apply in order. Values that one block gives a field are
-// joined by a comma; a later block replaces the value of an earlier one, as with Netlify. `! Name` removes a field.
+// joined by a comma; a later block replaces the value of an earlier one, as with Netlify. With `joinLine`, the
+// values of all blocks are joined, as at Cloudflare. `! Name` removes a field.
 // Fields that belong to the connection, the version or the route are reserved for the edge and skipped. Cookies are
 // skipped too, because every visitor would get the same one.
 
@@ -52,6 +53,8 @@ export interface Headers {
   urlStyle(requested: Requested): UrlStyle
 }
 
+/** A comment, so that edges which do not know it still accept the file. */
+export const joinLine = '# inxt: join repeated headers'
 export const headersBytesMax = 64 * 1024
 const blocksMax = 1000
 const dynamicMax = 200
@@ -114,7 +117,8 @@ export function parseHeaders(text: string): {
   for (const [count, max, which] of counts) {
     if (count > max) errors.push({ line: 0, what: `there are ${count} paths${which}; ${max} are allowed` })
   }
-  return { headers: createHeaders(blocks), errors, notes }
+  const joins = linesOf(text).some(line => line.trim() === joinLine)
+  return { headers: createHeaders(blocks, joins), errors, notes }
 }
 
 /** Indentation is usual but does not matter, as with Netlify and Cloudflare Pages. */
@@ -122,13 +126,13 @@ export function isField(line: string, isIndented: boolean): boolean {
   return !/^(\/|https?:\/\/)/i.test(line) && (isIndented || /^(! ?)?[\w-]+\s*(:|$)/.test(line))
 }
 
-function createHeaders(blocks: readonly Block[]): Headers {
+function createHeaders(blocks: readonly Block[], joins = false): Headers {
   const matches = createMatcher(blocks)
   const hasStyles = blocks.some(({ style }) => Object.keys(style).length > 0)
   return {
     blocks: blocks.length,
     isByDomain: blocks.some(({ origin }) => origin !== undefined),
-    overlaps: () => overlaps(blocks),
+    overlaps: () => (joins ? [] : overlaps(blocks)),
     setsTrailingSlash: blocks.some(({ style }) => style.trailingSlash !== undefined),
     urlStyle(requested) {
       if (!hasStyles) return defaultUrlStyle
@@ -145,7 +149,7 @@ function createHeaders(blocks: readonly Block[]): Headers {
         for (const { name, value: written } of blocks[index]!.changes) {
           const value = written && filledIn(written, captures)
           const key = name.toLowerCase()
-          const before = inBlock.has(key) ? set.get(key) : undefined
+          const before = joins || inBlock.has(key) ? set.get(key) : undefined
           inBlock.add(key)
           without.add(key)
           if (value === undefined) set.delete(key)

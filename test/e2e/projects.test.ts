@@ -52,6 +52,65 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
       await checkPublished(project, shared.network, root)
     })
 
+  async function run(name: string, line: string): Promise<{ code: number | null; output: string }> {
+    const cwd = join(shared.folder, name)
+    const { code, stdout, stderr } = await inxt([...line.split(' '), '--yes', '--data', shared.data], { cwd })
+    return { code, output: stdout + stderr }
+  }
+
+  async function passes(name: string, line: string): Promise<string> {
+    const { code, output } = await run(name, line)
+    assert.equal(code, 0, `${line}\n${output}`)
+    return output
+  }
+
+  async function stops(name: string, line: string, says: RegExp): Promise<void> {
+    const { code, output } = await run(name, line)
+    assert.notEqual(code, 0, line)
+    assert.match(output, says)
+  }
+
+  const writeWorker = (name: string, config: object, answer: string) =>
+    writeFiles(join(shared.folder, name), {
+      'inxt.json': { name },
+      'wrangler.json': { name, main: 'main.js', ...config },
+      'main.js': `export default { fetch: async (request, env) => ${answer} }`,
+    })
+
+  test('a build goes live only at the site of its environment, and never with a renamed store', async () => {
+    const write = (binding: string) => {
+      const settings = (mode: string) => ({ vars: { MODE: mode }, kv_namespaces: [{ binding, id: mode }] })
+      const config = { ...settings('live'), env: { staging: settings('test') } }
+      return writeWorker('store', config, 'new Response(env.MODE)')
+    }
+    await write('ORDERS')
+    await passes('store', 'publish')
+    await passes('store', 'publish --env staging')
+    assert.equal(await read('http://store-staging.inxt/'), '200 test')
+    await stops('store', 'publish . store-staging', /top-level settings, but store-staging is the site of/)
+    await passes('store', 'publish --preview --env staging')
+    await stops('store', 'promote store', /built for the environment staging/)
+    assert.equal(await read('http://store.inxt/'), '200 live')
+    await write('SALES')
+    await stops('store', 'publish --skip-trial', /replaces the KV namespace ORDERS with SALES/)
+    await passes('store', 'publish --allow renamed-store')
+  })
+
+  test('a Worker without a route answers its service bindings, and no visitor', async () => {
+    await writeWorker('inner', { workers_dev: false }, "new Response('salaries')")
+    await writeWorker(
+      'outer',
+      { services: [{ binding: 'INNER', service: 'inner' }] },
+      'env.INNER.fetch(request)',
+    )
+    await passes('inner', 'publish')
+    await passes('outer', 'publish')
+    assert.equal(await read('http://outer.inxt/'), '200 salaries')
+    const { address, httpPort: port } = shared.network.edges.at(-1)!
+    const forged = { path: '/', headers: { 'inxt-call-depth': '1' } }
+    assert.match(await answerText({ address, port, host: 'inner.inxt' }, forged), /^404/)
+  })
+
   const club = (version: string): Files => ({
     'inxt.json': { name: 'club' },
     'wrangler.toml': 'pages_build_output_dir = "public"',

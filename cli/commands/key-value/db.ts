@@ -21,7 +21,7 @@ import {
 } from '../../../client/key-value/sql/restore-database.ts'
 import { SiteDatabase } from '../../../client/key-value/sql/site-database.ts'
 import { readSql, writeSql } from '../../../client/key-value/sql/sql-files.ts'
-import { readProject, siteLabel } from '../../../client/project/read-project.ts'
+import { environmentLabel, readProject } from '../../../client/project/read-project.ts'
 import { readWrangler } from '../../../client/project/wrangler-config.ts'
 import { databaseOptionsOf } from '../../../client/project/wrangler-databases.ts'
 import type { SqlValue } from '../../../services/key-value/api/database-operations.ts'
@@ -41,12 +41,16 @@ interface Options extends AccountOptions {
 
 type Typed = string | undefined
 
+/** The previews of every environment belong to the project's own site. */
+const siteOf = (typed: Typed, { env, preview }: Options): Promise<string> =>
+  environmentLabel(typed, preview ? undefined : env)
+
 async function withAccess<T>(typed: Typed, options: Options, use: (access: DatabaseAccess) => Promise<T>) {
   if (options.local) {
     using local = openLocal()
     return await use(local)
   }
-  const site = await siteLabel(typed)
+  const site = await siteOf(typed, options)
   return await withDatabases({ ...(await requestFor(options)), site, isPreview: options.preview }, use)
 }
 
@@ -152,7 +156,7 @@ export async function dbMigrate(
     },
   }
   const migrateLive = async () => {
-    const site = await siteLabel(typed)
+    const site = await siteOf(typed, options)
     const request = { ...(await requestFor(options)), site, isPreview: options.preview }
     return migrateDatabases({ ...request, dryRun, skipTrial }, plan)
   }
@@ -205,7 +209,7 @@ export async function dbDelete(typed: Typed, options: Options & { readonly yes?:
 }
 
 export async function dbRestore(typed: Typed, options: Options & { readonly to?: string }): Promise<void> {
-  const site = await siteLabel(typed)
+  const site = await siteOf(typed, options)
   const database = options.database && ((await projectDatabases(options))[0]?.name ?? options.database)
   const request = { ...(await requestFor(options)), site, database, isPreview: options.preview }
   const command = `inxt db restore ${site}${options.preview ? ' --preview' : ''} --to`

@@ -10,12 +10,13 @@ import { openToRead } from '../../../client/network/open-to-read.ts'
 import { environmentOf, prepareFolder } from '../../../client/project/folder-request.ts'
 import { gitSource } from '../../../client/project/git-source.ts'
 import { type Project, requireSupported } from '../../../client/project/project.ts'
-import { siteLabel } from '../../../client/project/read-project.ts'
+import { environmentLabel, siteLabel } from '../../../client/project/read-project.ts'
 import type { ImportOptions } from '../../../client/publish/import-site.ts'
 import { browserUrl, siteUrls } from '../../../client/publish/site-urls.ts'
 import { branchHost } from '../../../client/publish/version-notes.ts'
 import { smokeTestFile } from '../../../edge/sites/smoke-test-paths.ts'
 import { messageLengthMax } from '../../../registry-contract/signed/noted-versions.ts'
+import { printBuildNote } from '../../build-note.ts'
 import type { PendingBuild } from '../../pending-build.ts'
 import { noteSkippedBuild, type OpenedProject, openProject } from '../../project.ts'
 import { exceptionsOf } from './gate-options.ts'
@@ -98,14 +99,21 @@ export async function siteOf(
     project && opened.isGuessed
       ? await (await import('./first-publication.ts')).FirstPublication.begin(project, options)
       : undefined
-  const name = first?.name ?? (await siteLabel(typedName))
-  const isOfProject = async () => file.name === undefined || name === (await siteLabel(undefined))
+  const main = first?.name ?? (await siteLabel(typedName))
+  const name = first || options.preview ? main : await environmentLabel(typedName, options.env)
+  if (name !== main)
+    printBuildNote(
+      `the environment ${options.env} goes to the site ${name}, which has its own data and secrets`,
+    )
+  const isOfProject = async () => file.name === undefined || main === (await siteLabel(undefined))
   const encrypt = options.encrypt || (file.encrypt === true && (await isOfProject()))
   const namedPaths = file.smokeTest?.length && !encrypt && (await isOfProject()) ? file.smokeTest : undefined
-  const site = options.build && build && project && { name, encrypt, project, build, pending }
+  const site = options.build &&
+    build &&
+    project && { name, encrypt, project, build, pending, url: name === main ? file.url : undefined }
   const isBuilt = site ? dependsOnAddress(site.project) : project?.isWorker
   if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
-  const allow = await exceptionsOf(name, options.allow)
+  const allow = await exceptionsOf(main, options.allow)
   const goesLive = !options.preview && !options.dryRun
   const buildStartedAt = site ? Date.now() : undefined
   const startedAt = Date.now()
@@ -122,8 +130,12 @@ export async function siteOf(
     // Everybody can read the name of a branch.
     encrypt ? {} : gitSource(repository),
   ])
+  const missingRules =
+    name === main ? [] : await (await import('./environment-site.ts')).findMissingRules(main, name, options)
   return {
     ...prepared,
+    lostProtections: [...(prepared.lostProtections ?? []), ...missingRules],
+    siteEnvironment: name !== main ? options.env : (await isOfProject()) ? file.env : undefined,
     ...(namedPaths && {
       generated: new Map(prepared.generated).set(smokeTestFile, utf8(`${namedPaths.join('\n')}\n`)),
     }),
@@ -158,16 +170,20 @@ interface SiteBuild {
   readonly project: Project
   readonly build: NonNullable<OpenedProject['build']>
   readonly pending: PendingBuild
+  /** `url` of the project file, if it is that of this site. */
+  readonly url: string | undefined
 }
 
 /** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
-async function buildFor({ name, encrypt, project, build, pending }: SiteBuild, options: PublishOptions) {
+async function buildFor(
+  { name, encrypt, project, build, pending, url = 'auto' }: SiteBuild,
+  options: PublishOptions,
+) {
   if (!project.hasHost && project.addressedGenerator === undefined)
     return void (await build(undefined, pending))
   const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
   const urlOf = (host: string): string =>
     new URL(browserUrl(siteUrls(host, network.edges), network) ?? `https://${host}`).origin
-  const { url = 'auto' } = project.target
   const siteUrl = url === 'auto' ? urlOf(`${name}.${network.suffix}`) : new URL(url).origin
   const branch = options.branch || (encrypt ? undefined : git.branch) || 'preview'
   const host = options.preview ? branchHost(branch, name, network.suffix) : undefined

@@ -45,6 +45,7 @@ x-inxt: { count: 2, count-max: 5, price-max: 3.5, countries: [DE, AT], bandwidth
       hasPrivateImages: false,
       secretFiles: [],
       insertedValues: ['test'],
+      lostIsolation: [],
       notes: [],
       furtherEntrances: [],
       folders: new Map(),
@@ -245,7 +246,7 @@ test('visitors reach the service in front, and never a database or its tool by a
   const portOf = (services: object): number => readCompose(JSON.stringify({ services }), {}).entrance.port
   const db = { image: 'mariadb', ports: ['3306:3306'], expose: [33_060] }
   const tool = { image: 'adminer', ports: ['80:8080'] }
-  assert.equal(portOf({ db, tool, web: { image: 'wordpress', expose: [8000] } }), 8000)
+  assert.equal(portOf({ db, tool, web: { image: 'wordpress', ports: [8000] } }), 8000)
   assert.throws(() => portOf({ db, tool }), /none publishes a port for visitors/)
   const admin = { image: 'dpage/pgadmin4', ports: ['5050:80'] }
   assert.equal(portOf({ db, admin }), 80)
@@ -256,6 +257,50 @@ test('visitors reach the service in front, and never a database or its tool by a
   )
   const api = { image: 'api', ports: ['9229:9229', '80:80'] }
   assert.equal(portOf({ api, web: { image: 'web', ports: [3000], depends_on: ['api'] } }), 3000)
+})
+
+test('a port that Docker keeps from strangers gets visitors only if the file names it', () => {
+  const ingressOf = (services: object, options = {}) =>
+    readCompose(JSON.stringify({ services, 'x-inxt': options }), {}).services.find(one => one.isEntrance)!
+      .name
+  const web = { image: 'a', ports: ['8080:8000'] }
+  for (const keys of [
+    { ports: ['127.0.0.1:80:8000'] },
+    { ports: ['127.0.0.1::8000'] },
+    { ports: ['[::1]:5555:8000'] },
+    { ports: ['10.0.0.1:5555:8000'] },
+    { ports: [{ host_ip: '::1', published: 5555, target: 8000 }] },
+    { expose: [8000] },
+  ]) {
+    const admin = { image: 'a', ...keys }
+    assert.equal(ingressOf({ admin: { ...admin, depends_on: ['web'] }, web }), 'web')
+    assert.equal(ingressOf({ admin, web }, { port: 8000 }), 'web')
+    assert.throws(() => ingressOf({ admin }), /may be private.*service: admin, port: 8000/)
+    assert.equal(ingressOf({ admin, web }, { service: 'admin' }), 'admin')
+  }
+  for (const port of ['0.0.0.0:80:8000', '[::]:80:8000', { host_ip: '0.0.0.0', target: 8000 }])
+    assert.equal(ingressOf({ web: { image: 'a', ports: [port] } }), 'web')
+})
+
+test('isolation by networks and by the labels of a proxy is reported as lost', () => {
+  const lostBy = (web: object, db: object) => {
+    const services = { web: { image: 'a', ports: [80], ...web }, db: { image: 'b', ...db } }
+    const networks = { front: {}, back: {}, closed: { internal: true } }
+    return readCompose(JSON.stringify({ services, networks }), {}).lostIsolation!.map(({ name }) => name)
+  }
+  assert.deepEqual(lostBy({ networks: ['front', 'back'] }, { networks: { back: null } }), [])
+  assert.deepEqual(lostBy({ labels: ['traefik.enable=true'] }, {}), [])
+  assert.deepEqual(lostBy({ labels: ['traefik.http.routers.a.rule=Host(`auth.example`)'] }, {}), [])
+  assert.deepEqual(lostBy({}, { networks: ['back'] }), ['networks'])
+  assert.deepEqual(lostBy({ networks: ['front', 'closed'] }, { networks: ['closed'] }), [
+    'services.db.networks',
+  ])
+  for (const labels of [
+    ['traefik.http.middlewares.team.basicauth.users=ann:x'],
+    { 'traefik.http.routers.web.middlewares': 'authelia@docker' },
+    { 'caddy.basic_auth.ann': 'x' },
+  ])
+    assert.deepEqual(lostBy({ labels }, {}), ['services.web.labels'])
 })
 
 test('a choice among several ingresses is noted with its services', () => {
@@ -270,7 +315,10 @@ test('a choice among several ingresses is noted with its services', () => {
   )
   assert.match(`${read({ web, runner: other }).notes}`, /^visitors reach web:8000, and not runner:8000/)
   const exposed = { image: 'a', expose: [80] }
-  assert.match(`${read({ a: exposed, b: exposed }).notes}`, /^visitors reach a:80, and not b:80/)
+  assert.match(
+    `${read({ a: exposed, b: exposed }, { port: 80 }).notes}`,
+    /^visitors reach a:80, and not b:80/,
+  )
   assert.match(
     `${read({ a: exposed, b: exposed }, { port: 81 }).notes}`,
     /any service that listens at port 81/,
@@ -409,19 +457,19 @@ services:
   a:
     build: { cache_from: [x] }
     logging: { driver: none }
-    ports: [{ target: 80, host_ip: 127.0.0.1 }]
+    ports: [{ target: 80, app_protocol: http }]
     deploy: { placement: {}, x-own: 1, resources: { limits: { pids: 5 } } }
     networks: { back: { ipv4_address: 10.0.0.2 } }
     volumes: ["data:/data:nocopy"]
   unused: { image: x, profiles: [other], labels: [a] }
-networks: { back: { internal: true, driver: bridge } }`
+networks: { back: { attachable: true, driver: bridge } }`
   assert.deepEqual(readCompose(text, {}).notes.join().replaceAll('services.a.', '').split(/[:,] /).slice(1), [
     'logging',
     'build.cache_from',
     'deploy.resources.limits.pids',
     'networks.back.ipv4_address',
-    'ports.host_ip',
-    'networks.back.internal',
+    'ports.app_protocol',
+    'networks.back.attachable',
     'volumes.volume.nocopy',
   ])
 })

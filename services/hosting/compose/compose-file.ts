@@ -7,6 +7,7 @@ import { Fault } from '../../../base/fault.ts'
 import { type Application, type FurtherIngress, servicesMax, volumesMax, volumesOf } from '../application.ts'
 import { ignoredKeys } from './compose-ignored.ts'
 import { findFurtherIngresses, findIngress } from './compose-ingress.ts'
+import { findLostIsolation, type LostIsolation } from './compose-isolation.ts'
 import { type FolderUse, readOptions } from './compose-options.ts'
 import { ComposeProject, type ProjectFiles } from './compose-project.ts'
 import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
@@ -30,6 +31,8 @@ export interface ComposeApplication
   readonly secretFiles?: readonly string[]
   /** Values substituted from the shell and from env files. */
   readonly insertedValues: readonly string[]
+  /** Stops a deployment, unless an exception names it. */
+  readonly lostIsolation?: readonly LostIsolation[]
   /** Differences from Compose, to be shown to the user. */
   readonly notes: readonly string[]
 }
@@ -73,8 +76,6 @@ export function readCompose(
     problems.push(`volumes: there are ${volumes}, and an application may have ${volumesMax}`)
   if (Math.max(count, mostCount ?? 1) > 1 && volumes > 0)
     problems.push('x-inxt.count: an application with volumes runs on one machine at a time')
-  if (Object.keys(tableOf(root['networks'])).length > 1)
-    notes.push('networks: all services share one network, and can reach each other')
   if (problems.length > 0) throw new Fault('config/invalid', listed(problems))
   const ignored = ignoredKeys({ ...root, services: Object.fromEntries(active) })
   if (ignored.length > 0) notes.push(`these keys have no effect here: ${ignored.join(', ')}`)
@@ -99,6 +100,7 @@ export function readCompose(
     services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
     secretFiles: secretFilesOf(project),
     insertedValues: [...project.interpolation.inserted],
+    lostIsolation: [...findLostIsolation(root, active)],
     notes,
   }
 }

@@ -1,7 +1,7 @@
 // Chooses the ports of an application that answer visitors.
 //
 // A Compose file also publishes ports for its developers, such as that of the database. Those are never chosen. A
-// choice among several candidates is always noted, because it may be wrong.
+// port that Docker keeps from strangers must be named. A choice among several candidates is always noted.
 
 import type { Application, FurtherIngress } from '../application.ts'
 import type { Options } from './compose-options.ts'
@@ -47,6 +47,11 @@ export function findIngress(
       `services: none publishes a port${only}. Specify the port that answers HTTP: x-inxt: { port: 8080 }`,
     )
   }
+  if (first !== undefined && (name ?? port) === undefined && !isPublic(first))
+    problems.push(
+      `services.${first.service.name}: port ${first.port} is not published to all addresses, so it may be private. ` +
+        `To open it to visitors: x-inxt: { service: ${first.service.name}, port: ${first.port} }`,
+    )
   if (name !== undefined && !services.some(service => service.name === name))
     problems.push(`x-inxt.service: the service ${name} does not exist or start`)
   const others = all
@@ -86,10 +91,13 @@ export function findFurtherIngresses(
 
 type Candidate = ComposeService['ports'][number] & { readonly service: ComposeService }
 
-/** Prefers published ports, then services that are not workers, then those without dependents. */
+const isPublic = ({ published, isBound }: Candidate): boolean => published !== undefined && !isBound
+
+/** Prefers public ports, then services that are not workers, then those without dependents. */
 function rankedPorts(services: readonly ComposeService[]): Candidate[] {
   const needed = new Set(services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service)))
-  const rank = ({ published, service }: Candidate): number =>
+  const rank = ({ published, isBound, service }: Candidate): number =>
+    (isBound ? 16 : 0) +
     (published === undefined ? 8 : 0) +
     (workers.test(service.name) ? 4 : 0) +
     (needed.has(service.name) ? 2 : 0) +

@@ -55,9 +55,10 @@ export function readMounts(service: ComposeObject, project: ComposeProject, repo
     else if (type === 'tmpfs') addTmpfs('volumes', path, tmpfsWordsOf(tableOf(entry)))
     else if (type === 'bind' && machinePaths.test(source) && !timeZoneFiles.includes(source))
       report('volumes', `${source} belongs to the machine`)
-    else if (type === 'bind')
-      copies.push({ from: { path: source }, path, isReadOnly: isReadOnly || scriptFolders.test(path) })
-    else if (type !== 'volume') report('volumes', `the type ${type} is not supported`)
+    else if (type === 'bind') {
+      const isOnlyRead = scriptFolders.test(path) || timeZoneFiles.includes(source)
+      copies.push({ from: { path: source }, path, isReadOnly: isReadOnly || isOnlyRead })
+    } else if (type !== 'volume') report('volumes', `the type ${type} is not supported`)
     else if (source === '') unnamed.push(path)
     else if (driver !== 'local' || driver_opts !== undefined || isOn(external))
       report('volumes', `${source} is external or has a driver, so its data exists on your machine only`)

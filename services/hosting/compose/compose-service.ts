@@ -57,8 +57,15 @@ export interface ComposeService
   /** What is left out comes from the image. */
   readonly health: Partial<HealthCheck>
   readonly links: readonly { readonly service: string; readonly alias: string }[]
-  /** `published` is the port of the user's machine, or empty for any. It is undefined for `expose`. */
-  readonly ports: readonly { readonly port: number; readonly published: string | undefined }[]
+  readonly ports: readonly ServicePort[]
+}
+
+interface ServicePort {
+  readonly port: number
+  /** Port of the user's machine, or empty for any. Undefined for `expose`. */
+  readonly published: string | undefined
+  /** Set if the port is published at one address only, such as 127.0.0.1. */
+  readonly isBound?: boolean
 }
 
 /** The limits apply where a machine runs no service without limits. */
@@ -335,13 +342,17 @@ export class ServiceReader {
   /** `8080:80` publishes port 80 of the container. A range of ports counts as its first one. */
   #ports(key: 'ports' | 'expose'): ComposeService['ports'] {
     return entriesOf(this.#keys[key]).flatMap(entry => {
-      const { published = '', target, protocol = 'tcp' } = tableOf(entry)
-      const text = isObject(entry) ? `${published}:${target}/${protocol}` : `${entry}`
-      const [inner, outer = ''] = text.split(':').reverse()
+      const { host_ip: address = '', published = '', target, protocol = 'tcp' } = tableOf(entry)
+      const text = isObject(entry)
+        ? `${address && `${address}:`}${published}:${target}/${protocol}`
+        : `${entry}`
+      const [inner, outer = '', ...host] = text.split(':').reverse()
+      const isBound = /[^0.[\]]/.test(host.join(''))
       const [, number, transport = 'tcp'] = /^(\d+)(?:-\d+)?(?:\/(\w+))?$/.exec(inner!) ?? []
       const port = Number(number)
       if (!(port > 0 && port <= 65_535)) this.#report(key, `${text} is not a port`)
-      else if (transport === 'tcp') return { port, published: key === 'ports' ? outer : undefined }
+      else if (transport === 'tcp')
+        return { port, published: key === 'ports' ? outer : undefined, ...(isBound && { isBound }) }
       else if (key === 'ports') this.#report(key, `${text} is not a TCP port`)
       return []
     })
