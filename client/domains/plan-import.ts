@@ -9,6 +9,7 @@ import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets
 import { isChallengeAlias, siteHosts } from './early-certificates.ts'
 import { setRecords } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
+import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
 import { type OriginSite, planOriginSites } from './origin-sites.ts'
 import { namesWithoutServer, providerRecords, requireOwnMail } from './provider-records.ts'
 import type { PlacedSite } from './publish-origin-sites.ts'
@@ -137,7 +138,11 @@ export function requireImportable(
   draft.replaceAll(sets)
   beginZone(draft)
   draft.requireValid()
-  if (!choices.dropMx) requireOwnMail(domain, providerRecords(domain, sets))
+  const change = { domain, before: [], after: sets }
+  requireNewPoliciesLegible(change)
+  if (choices.dropMx) return
+  requireMailKept(change)
+  requireOwnMail(domain, providerRecords(domain, sets))
 }
 
 function requireProxyTags({ lacksProxyTags }: ImportedZone, way: ImportChoices['proxied']): void {
