@@ -19,7 +19,7 @@ import { claimsBy, type ListSource, namesHeldBy } from '../client/edges/account-
 import { historyHelp, listClaims, listEdges } from '../client/edges/registry-from-edges.ts'
 import { keepEncrypted } from '../client/encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../client/network/network-profile.ts'
-import { rollback } from '../client/publish/site-versions.ts'
+import { listVersions, rollback } from '../client/publish/site-versions.ts'
 import { lastVersion } from '../client/publish/version-history.ts'
 import { readNotes } from '../client/publish/version-notes.ts'
 import { describeWeakening } from '../client/rules/keep-protection.ts'
@@ -427,6 +427,9 @@ describe('lists on an old chain', () => {
       ...files,
     } as const
     await assert.rejects(rollback({ network, site: 'late' }), { hint: /inxt rollback late ID/ })
+    const isComplete = async (limit: number) =>
+      (await listVersions({ network, site: 'late', limit })).isComplete
+    assert.deepEqual([await isComplete(2), await isComplete(3)], [true, false])
   })
 
   test('renewals are not searched at an endpoint that needs thousands of requests for that', async () => {

@@ -1,6 +1,6 @@
 // The names and domains of an account. In an open network, they come from the registries of edges and from the newest
-// blocks, and the contracts confirm each entry. One edge could hide an entry, so two must answer, unless the network has
-// only one. Otherwise the events since the deployment are read.
+// blocks, and the contracts confirm each entry. One edge could hide an entry, so two must answer, unless the network
+// has only one. Otherwise the events since the deployment are read.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'

@@ -36,6 +36,8 @@ export interface SiteHistory {
   readonly previews: readonly Sized<SitePreview>[]
   /** Whether previews open only with a link. */
   readonly isPrivate: boolean
+  /** False if the endpoint of an open network omits some of the wanted versions. */
+  readonly isComplete: boolean
 }
 
 export interface VersionRequest extends SiteRequest, Omit<SwitchRequest, 'name' | 'root'> {}
@@ -57,7 +59,7 @@ export async function listVersions(request: SiteRequest & { readonly limit?: num
   ])
   if (!(await seesVersions(chain, name)))
     request.onWarning?.(`${name} shows its previews and messages only to its team, so they are left out.`)
-  return { versions, previews, isPrivate: await keepsPrivate(chain) }
+  return { versions, previews, isPrivate: await keepsPrivate(chain), isComplete: described.isComplete }
 }
 
 /** Lists the files that differ between two versions. Each is a CID or an address. Faults: input/invalid, content/*. */

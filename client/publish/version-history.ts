@@ -102,9 +102,14 @@ export async function describeVersions(
   edges: readonly NetworkEdge[],
   label: string,
   countMax: number,
-): Promise<{ versions: DescribedVersion[]; previews: SitePreview[] }> {
+): Promise<{ versions: DescribedVersion[]; previews: SitePreview[]; isComplete: boolean }> {
+  let hasAll = true
+  const onWarning = (text: string): void => {
+    hasAll = false
+    chain.onWarning?.(text)
+  }
   const [all, rights, { notes, past }] = await Promise.all([
-    siteHistory(chain, label, Math.max(countMax, versionsRead)),
+    siteHistory({ ...chain, onWarning }, label, Math.max(countMax, versionsRead)),
     readRights(chain, label),
     readNotesWithPast(chain, edges, label),
   ])
@@ -133,7 +138,7 @@ export async function describeVersions(
       branches.add(host)
       return { cid, at, ...source, url: urlOf(versionHost(cid, label, suffix)), branchUrl }
     })
-  return { versions, previews }
+  return { versions, previews, isComplete: hasAll || versions.length === countMax }
 }
 
 /** Fault input/invalid if nothing was ever published under the name, which is usually a typo. */

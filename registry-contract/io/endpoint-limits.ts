@@ -7,7 +7,7 @@
 export type Limit = 'rate' | 'range' | 'results'
 
 const rate = /too many requests|request (rate|count)|rate.?limit|throughput|per.?second|\/ ?sec/i
-/** These words mean the rate, unless the refusal is about the size of the request. */
+/** Words that mean the rate, unless the refusal is about the size of the request. */
 const allowance = /credits|capacity|quota/i
 const size = /\b(blocks|ranges?|results|response size)\b/i
 const results = /results|response size|logs matched|timeout|timed out/i

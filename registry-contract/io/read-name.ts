@@ -46,7 +46,7 @@ export async function readName(
   }
 }
 
-/** Returns how many names an account owns, including expired ones. The first deployment lacks this view. Faults of the chain. */
+/** Counts an account's names, also expired ones. The first deployment lacks this view. Faults of the chain. */
 export async function readNameCount(
   reader: Pick<Reader, 'read'>,
   { contracts }: Addresses,

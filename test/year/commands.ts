@@ -59,7 +59,7 @@ const commands: readonly (readonly [command: string, shown?: string])[] = [
   ['doctor EDGE'],
 ]
 
-/** These need events that an endpoint without an archive may have dropped, and must then say so and exit with 2. */
+/** Commands that must exit with 2, and say why, if an endpoint without an archive has dropped their events. */
 const needingEvents = /^(history|name show|account review|earnings verify|powers show)/
 
 export async function runCommands(

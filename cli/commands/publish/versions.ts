@@ -156,6 +156,7 @@ async function printSwitch(
   printLiveOutcome(createTerminal(), network, options, { version, headline, receiptFile })
 }
 
+/** Exits with 2 if the endpoint omits versions. */
 export async function history(
   typed: string | undefined,
   options: NetworkOptions & { json: boolean; limit: number; previews: boolean },
@@ -163,7 +164,8 @@ export async function history(
   const name = await siteLabel(typed)
   const network = await findEdges(options)
   const request = { ...requestOn(network, options), site: name, limit: options.limit }
-  const { versions, previews, isPrivate } = await operations.listVersions(request)
+  const { versions, previews, isPrivate, isComplete } = await operations.listVersions(request)
+  if (!isComplete && !options.previews) process.exitCode = 2
   if (options.json) return printJson(options.previews ? previews : versions)
   const terminal = createTerminal()
   const texts = await sourceTexts([...versions, ...previews])
