@@ -11,6 +11,7 @@ import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import { openSession } from '../../client/publish/publication-session.ts'
 import { type PublishRequest, publishFolder } from '../../client/publish/publish.ts'
 import { signGrant } from '../../client/publish/upload-missing-blocks.ts'
+import type { DescribedVersion } from '../../client/publish/version-history.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { hostProjects } from '../frameworks/host-projects.ts'
 import { answerText, checkPublished, type Files, writeFiles } from '../frameworks/sample-project.ts'
@@ -41,7 +42,8 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
 
   /** Returns the status and the body. The last edge has not received the upload. */
   async function read(url: string): Promise<string> {
-    const { hostname: host, pathname: path } = new URL(url)
+    const { hostname: host, pathname, search } = new URL(url)
+    const path = pathname + search
     const { address, httpPort: port } = shared.network.edges.at(-1)!
     return (await answerText({ address, port, host }, { path })).replace(/\n.*?\n\n/s, ' ')
   }
@@ -178,7 +180,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     assert.match(await read('http://cafe.inxt/'), /^500/)
   })
 
-  test('versions keep their addresses and hashed files, and each rollback goes further back', async () => {
+  test('earlier versions need a link and keep their hashed files, and each rollback goes further back', async () => {
     const publish = async (version: string, generated = new Map<string, Uint8Array>()) => {
       const request = await requestFor('club', club(version))
       return publishFolder({ ...request, generated: new Map([...request.generated!, ...generated]) })
@@ -186,7 +188,19 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     const old = await publish('three', new Map([['assets/index-3f9a1c7e.js', Buffer.from('old script')]]))
     await publish('four')
     assert.equal(await read('http://club.inxt/assets/index-3f9a1c7e.js'), '200 old script')
-    assert.match(await read(`${old.versionUrls[0]}count`), /^200 three /)
+    assert.match(await read(`${old.versionUrls[0]}count`), /^403 /)
+    assert.doesNotMatch(await read(`http://${old.root}.ipfs.inxt/count`), /three/)
+    const [, three, b] = JSON.parse(await succeed('history --json')).map(
+      ({ url }: DescribedVersion) => new URL(url!),
+    )
+    assert.match(await read(`${old.versionUrls[0]}count${three.search}`), /^200 three /)
+    assert.match(await read(`${old.versionUrls[0]}count${b.search}`), /^403 /)
+    // The last preview of this branch has the code of a replaced version.
+    assert.match(await read('http://preview--club.ipfs.inxt/count'), /^403 /)
+    const again = new URL((await previewFolder(await requestFor('club', club('b')))).url)
+    assert.match(await read(`${again.origin}/count${again.search}`), /^200 b key-of-the-previews-1 /)
+    await succeed('preview-link --revoke --yes')
+    assert.match(await read(`${old.versionUrls[0]}count${three.search}`), /^403 /)
     for (const version of ['three', 'b']) {
       assert.match(await succeed('rollback'), /Rolled club back/)
       assert.match(await read('http://club.inxt/count'), new RegExp(`^200 ${version} `))

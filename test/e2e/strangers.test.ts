@@ -335,8 +335,8 @@ describe('an unauthenticated client at a private network', () => {
     })
     const guest = await network.json<Preview>('ada', 'publish fixed fixed --preview')
     await network.json('ada', `promote fixed ${guest.cid}`)
-    await write({ 'index.html': 'second' })
-    await network.json('ada', 'publish fixed fixed --yes --weaken-protection')
+    await write({ 'index.html': 'second', _redirects: `/absent /?key=${marker} 302\n` })
+    await network.json('ada', 'publish fixed fixed --yes')
     const [live, earlier] = await network.json<DescribedVersion[]>('ada', 'history fixed')
     const { origin, search } = new URL(earlier!.url!)
     const site = `http://fixed.${network.suffix}`
