@@ -1,4 +1,5 @@
-// The format of the private files of a site: the code of its functions, and the files that functions guard.
+// The format of the private files of a site: the code of its functions, the files that functions guard, and on an open
+// network also the files that rules protect, and rule files that name an origin (edge/sites/encrypted-rules.ts).
 //
 //   _private/index   the paths, keys and sizes of these files as JSON, encrypted with the key of the version
 //   _private/xx/…    one file each, encrypted with a key of its own; its name is a hash of that key
@@ -26,7 +27,12 @@ const entries = v.array(
     sizeBytes: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
   }),
 )
-const index = v.object({ version: v.literal(1), code: entries, guarded: entries })
+const index = v.object({
+  version: v.literal(1),
+  code: entries,
+  guarded: entries,
+  protected: v.optional(entries),
+})
 
 export type PrivateIndex = Infer<typeof index>
 export type PrivateEntry = PrivateIndex['code'][number]
@@ -34,10 +40,8 @@ export type PrivateEntry = PrivateIndex['code'][number]
 /** Derives a public id that identifies a version's key without revealing it. */
 export const keyIdOf = (key: Uint8Array): string => hash('sha256', key).slice(0, 32)
 
-export function privatePathOf(key: Uint8Array): string {
-  const id = keyIdOf(key)
-  return `${privateFolder}/${id.slice(0, 2)}/${id.slice(2)}`
-}
+export const privatePathOfId = (id: string): string => `${privateFolder}/${id.slice(0, 2)}/${id.slice(2)}`
+export const privatePathOf = (key: Uint8Array): string => privatePathOfId(keyIdOf(key))
 
 /** Returns a cipher whose `update` both encrypts and decrypts a file from `offset` on. */
 export function cipherAt(key: Uint8Array, offset = 0): Cipheriv {

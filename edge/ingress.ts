@@ -60,7 +60,7 @@ import type { LimitMemory } from './rules/client-limits.ts'
 import { canonicalHost, isIpAddress } from './semantics/host-and-port.ts'
 import type { Answer, Handler, IngressResponse } from './semantics/message.ts'
 import type { Variants } from './sites/compressed-variants.ts'
-import { createRuleCache } from './sites/rule-files.ts'
+import { createRuleCache, type ProtectedRootOf } from './sites/rule-files.ts'
 import { SiteVersions } from './sites/site-versions.ts'
 
 export interface IngressOptions {
@@ -81,6 +81,8 @@ export interface IngressOptions {
   readonly readWelcome?: (() => Promise<Welcome>) | undefined
   readonly gateway?: GatewayOptions
   readonly privacy?: Privacy
+  /** Without it, a site with encrypted rule files is closed, or left to the edges. */
+  readonly protectedRootOf?: ProtectedRootOf
   /** For sites whose rules name an HTTP origin; without it no origin is contacted. */
   readonly pull?: OriginPull | undefined
   /** Without it the files of functions are served as any other. */
@@ -122,7 +124,7 @@ export function createIngress(options: IngressOptions): Handler {
   const hasAddresses = options.ownHosts.length > 0
   const read = readPart(content)
   const securityFields = securityFieldsWith(options.hstsS ?? 0)
-  const ruleCache = createRuleCache(content, () => meter.count('http.rulesIgnored'))
+  const ruleCache = createRuleCache(content, () => meter.count('http.rulesIgnored'), options.protectedRootOf)
   const isByHash = (host: string): boolean => labelIn(host, suffixes)?.label.includes('--') === false
   const byFunction = options.leavesProxyingToEdges
     ? answerByFunction(options.functions!, suffixes)
@@ -177,7 +179,7 @@ export function createIngress(options: IngressOptions): Handler {
       answerAsHome(options.functions),
       ownRules,
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),
-      rulesAndSecurityHeaders(content, ruleCache, securityFields),
+      rulesAndSecurityHeaders(content, ruleCache, securityFields, isByHash),
       isolateAccess(access, sites),
       functions(options.functions, isByHash, suffixes, rulesOf),
       originForOtherMethods(pull),

@@ -5,6 +5,7 @@
 
 export const features = {
   'home-edge': { release: '0.9.0', phrase: 'home edges' },
+  'private-rules': { release: '0.10.0', phrase: 'encrypted rule files' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

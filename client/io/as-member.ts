@@ -25,12 +25,16 @@ export function actAsMember(chain: OpenChain, wallet: Wallet, edges: Promise<Pri
 }
 
 export function actsAsMember(chain: OpenChain): boolean {
-  return ways.has(chain)
+  return chain.addresses.builtIn !== undefined && ways.has(chain)
 }
 
 /** Returns undefined on an open network, or if no wallet signs. Throws the Faults of the chain. */
 export async function wayAsMember(chain: OpenChain, edge: EdgeEndpoint): Promise<Way | undefined> {
-  if (chain.addresses.builtIn === undefined) return undefined
+  return chain.addresses.builtIn === undefined ? undefined : wayWithGrant(chain, edge)
+}
+
+/** Like `wayAsMember`, for a route that needs the grant on every network. */
+export async function wayWithGrant(chain: OpenChain, edge: EdgeEndpoint): Promise<Way | undefined> {
   if (!ways.has(chain)) ways.set(chain, openWay(chain))
   return (await ways.get(chain))?.(edge)
 }

@@ -1,10 +1,12 @@
 // Reads and changes the origin settings of a published site, without its folder.
 
+import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import { originNameOf, parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { failurePageName } from '../../edge/sites/rule-files.ts'
@@ -72,7 +74,15 @@ export class RuleFiles {
       const bytes = await readSiteFile(get, cid, name, fileBytesMax)
       if (bytes !== undefined) files.set(name, Buffer.from(bytes).toString())
     }
-    return new RuleFiles(files, node.kind !== 'directory' || node.links.length > files.size)
+    return new RuleFiles(
+      files,
+      node.kind !== 'directory' ||
+        node.links.length > files.size + Number(await hasOnlyPrivateRules(get, cid)),
+    )
+  }
+
+  textOf(name: string): string | undefined {
+    return this.#files.get(name)
   }
 
   /** Returns the text of each file by its name. All other rules stay as they are. Fault input/invalid. */
@@ -114,6 +124,12 @@ export class RuleFiles {
       hint: 'Edit the file in the folder of the site, and publish that.',
     })
   }
+}
+
+/** Whether the version has the folder of private files, and nothing but rule files in it. */
+async function hasOnlyPrivateRules(get: GetBlock, root: CID): Promise<boolean> {
+  const info = await readSiteFile(get, root, privateInfoFile, fileBytesMax)
+  return parsePrivateInfo(info)?.hasProtectedFiles === false
 }
 
 function parsedRules(files: ReadonlyMap<string, string>) {

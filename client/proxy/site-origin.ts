@@ -1,10 +1,11 @@
 // Publishes a site that forwards every request to an origin, and reads or changes its settings.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { visitHost } from '../checks/visit-host.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { planPublication } from '../publish/dry-run.ts'
+import { encryptedPath } from '../publish/internal-paths.ts'
 import type { SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
 import { readLiveVersion } from '../publish/read-live-version.ts'
@@ -35,7 +36,7 @@ export async function proxySite(request: ProxyRequest): Promise<Publication> {
   const name = await siteOf(request)
   const published = await withFiles(files, async folder => {
     const publication = { ...request, folder, name, isTemporary: true }
-    if (!request.replace) await requireNothingLost(publication)
+    if (!request.replace) await requireNothingLost(publication, files)
     return publishFolder({ ...publication, source: { message: 'Forward requests to the origin' } })
   })
   await warnOfOrigin(request, published, name)
@@ -89,10 +90,25 @@ async function warnOfOrigin(
 }
 
 /** The live version may have pages, or access rules without which the origin would be open to all. */
-async function requireNothingLost(request: PublishRequest): Promise<void> {
+async function requireNothingLost(
+  request: PublishRequest & SiteRequest,
+  files: ReadonlyMap<string, string>,
+): Promise<void> {
   const { changes, ownership } = await planPublication({ ...request, onProgress() {} }, true)
-  const lost = changes.filter(({ change }) => change !== 'added').map(({ path }) => path)
-  if (lost.length === 0 || ownership === 'taken') return
+  const changed = changes.filter(({ change }) => change !== 'added').map(({ path }) => path)
+  if (changed.length === 0 || ownership === 'taken') return
+  // Encrypted rule files differ between machines, whatever they contain.
+  const live = await readLiveVersion(request, RuleFiles.read).catch(withoutFault)
+  const isKept = (path: string): boolean =>
+    encryptedPath.test(path)
+      ? !!live?.settings.isEditable
+      : files.has(path) && live?.textOf(path) === files.get(path)
+  const lost = [
+    ...new Set(
+      changed.filter(path => !isKept(path)).map(path => path.replace(encryptedPath, 'encrypted files')),
+    ),
+  ]
+  if (lost.length === 0) return
   throw new Fault(
     'input/invalid',
     `${request.name} has a site already, with other content in ${listed(lost)}`,

@@ -1,8 +1,16 @@
 // Stops a publication at edges that are too old for this release.
 
 import type { CID } from 'multiformats/cid'
+import { fileLimits } from '../../base/io/file.ts'
+import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
-import { ignoresRules, outdatedEdges, refuseOutdated } from '../edges/edge-features.ts'
+import {
+  ignoresRules,
+  missingFeature,
+  outdatedEdges,
+  refuseOutdated,
+  requireFeature,
+} from '../edges/edge-features.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Session } from './publication-session.ts'
 
@@ -12,6 +20,16 @@ export async function checkReleases(
   root: CID,
   allowsEarlierEdges = false,
 ): Promise<void> {
+  const hasPrivateRules = async (): Promise<boolean> =>
+    account.chain.addresses.builtIn === undefined &&
+    parsePrivateInfo(await readSiteFile(blocks.get, root, privateInfoFile, fileLimits.text)) !== undefined
+  if (!allowsEarlierEdges && missingFeature(reports, 'private-rules') && (await hasPrivateRules()))
+    requireFeature(reports, 'private-rules', {
+      code: 'publish/unsupported',
+      meaning:
+        'The version has an origin or protected files, so it would be closed there. The site is unchanged.',
+      override: '--allow-earlier-edges',
+    })
   const outdated = outdatedEdges(reports)
   if (outdated === undefined) return
   // On an open network, one operator must not stop all publications. Only access rules would be at risk there.

@@ -18,6 +18,8 @@ import type { PrivateValueOptions } from '../gate/private-values.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network/network-profile.ts'
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
+import { confirmWeakening, describePublicFiles } from '../rules/keep-protection.ts'
+import { readProtectedPaths } from '../rules/public-files.ts'
 import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
 import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
@@ -104,7 +106,7 @@ export async function prepareUpload(
   stack: AsyncDisposableStack,
 ): Promise<PreparedUpload> {
   const name = await nameOf(request)
-  const importing = importFolder(request)
+  const importing = importFolder(request, name)
   const preparing = importing.then((imported): LocalVersion => {
     const { get } = localTree(imported)
     return { get, chooseEdges: reports => edgesFor(imported, request, reports) }
@@ -126,6 +128,15 @@ export async function prepareUpload(
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   if (owned.isNew) await request.onRegistered?.()
   if (isLive) await session.keepProtection(owned, imported)
+  if (request.imported !== undefined) {
+    const change = {
+      chain: session.account.chain,
+      edges: session.edges,
+      name: owned,
+      blocks: localTree(imported),
+    }
+    await confirmWeakening(request, await describePublicFiles(change, imported.root))
+  }
   await request.siteKey?.store?.()
   const { root } = summary
   const grant = await signGrant(session.account.wallet, name, root)
@@ -152,19 +163,22 @@ async function storeCode(
   grant: string,
 ): Promise<StoredCode> {
   const { sealed, hasFunctions } = imported
-  if (sealed === undefined)
-    return hasFunctions ? { serverCode: { readers: 'everybody', guardedFiles: 0 } } : {}
+  const unencrypted: StoredCode = hasFunctions
+    ? { serverCode: { readers: 'everybody', guardedFiles: 0 } }
+    : {}
+  if (sealed === undefined) return unencrypted
   // The encrypted channel takes time to load, and most sites need none.
   const { sendCodeKey } = await import('./code-key.ts')
   const isOpen = await sendCodeKey(session, name, grant, sealed.key)
-  const { guardedFiles, guardedPath } = sealed
+  const { codeFiles, guardedFiles, guardedPath } = sealed
+  if (codeFiles === 0) return unencrypted
   return { serverCode: { readers: isOpen ? 'all edges' : 'admitted edges', guardedFiles, guardedPath } }
 }
 
 /** Checks everything that can be checked before anything is spent. */
 export async function importFor(request: FolderRequest) {
   const name = await nameOf(request)
-  const imported = await importFolder(request)
+  const imported = await importFolder(request, name)
   return { name, imported, edges: edgesFor(imported, request, await edgeReports(request.network)) }
 }
 
@@ -174,13 +188,19 @@ async function nameOf(request: FolderRequest): Promise<string> {
   return label
 }
 
-async function importFolder(request: FolderRequest): Promise<ImportedSite> {
-  return (
-    request.imported ??
-    (await importSite(request.folder, request, createSteps(request.onProgress), !request.publicCode, () =>
-      isTeam(request.network),
-    ))
-  )
+async function importFolder(request: FolderRequest, name: string): Promise<ImportedSite> {
+  if (request.imported !== undefined) return request.imported
+  // The edges answer while the folder is read.
+  const paths = readPathsToEncrypt(request, name)
+  paths.catch(() => {})
+  const steps = createSteps(request.onProgress)
+  return importSite(request.folder, request, steps, !request.publicCode, () => isTeam(request.network), paths)
+}
+
+/** A private network withholds protected files, and a site with a key for its readers is encrypted as a whole. */
+async function readPathsToEncrypt({ network, siteKey }: FolderRequest, name: string) {
+  const isNeeded = siteKey === undefined && (await addressesOf(network)).builtIn === undefined
+  return isNeeded ? readProtectedPaths(network.edges, name) : undefined
 }
 
 async function isTeam(network: Network): Promise<boolean> {

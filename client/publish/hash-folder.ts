@@ -26,13 +26,14 @@ import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseNamedPaths, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
+import { applicationFile } from '../../services/hosting/application.ts'
 import { type Flaw, withStoredPaths } from '../gate/flaw.ts'
 import { type PrivateValueOptions, refusePrivateValues } from '../gate/private-values.ts'
 import { refuseServerCode } from '../gate/server-code.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../operations/progress.ts'
 import type { SiteCheckOptions } from '../site-checks/check-site.ts'
-import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
+import { type PrivateFiles, type SealingOptions, sealPrivateFiles } from './seal-private-files.ts'
 
 /** The bytes of a block are in a file, or `read` returns them. The blocks of folders are kept in memory. */
 export interface BlockSource {
@@ -92,6 +93,7 @@ export async function importSite(
   steps: Steps,
   isCodePrivate = false,
   isTeam?: () => Promise<boolean>,
+  protectedPaths?: Promise<SealingOptions['protectedPaths']>,
 ): Promise<ImportedSite> {
   const scanned = await scanFolder(folder, selection)
   if (scanned.files.size === 0) {
@@ -99,7 +101,9 @@ export async function importSite(
       hint: 'Specify the folder that contains your site.',
     })
   }
-  const rules = await checkRules(folder, new Set(scanned.files.keys()), selection.generated, isTeam)
+  const hidesFiles = async (): Promise<boolean> =>
+    (await protectedPaths) === undefined ? (await isTeam?.()) === true : !scanned.files.has(applicationFile)
+  const rules = await checkRules(folder, new Set(scanned.files.keys()), selection.generated, hidesFiles)
   const [{ checkSite }, { inspectFolder }] = await Promise.all([
     import('../site-checks/check-site.ts'),
     import('../gate/inspect-folder.ts'),
@@ -118,12 +122,10 @@ export async function importSite(
   if (counted !== '') await steps.step(`site rules are valid: ${counted}`, async () => {})
   for (const note of rules.notes) await steps.note(note)
   const hasFunctions = plain.files.has(optionsFile)
-  const { scan, sealed } =
-    hasFunctions && isCodePrivate
-      ? await sealPrivateFiles(plain, selection.sender)
-      : { scan: plain, sealed: undefined }
+  const sealing = { isCodePrivate, protectedPaths: await protectedPaths }
+  const { scan, sealed } = await sealPrivateFiles(plain, selection.sender, sealing)
   // Functions stay readable only at the author's request.
-  if (!hasFunctions || sealed !== undefined) await refuseServerCode(scan, selection.include)
+  if (!hasFunctions || isCodePrivate) await refuseServerCode(scan, selection.include)
   await refusePrivateValues(scan, selection)
   const cache = selection.isTemporary ? undefined : await openHashCache(requireFolder(folder))
   const title = `hashed ${selection.isTemporary ? 'the files' : folder}`

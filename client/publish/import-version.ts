@@ -6,7 +6,7 @@ import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
-import { sealPrivateFiles } from './seal-private-files.ts'
+import { type SealingOptions, sealPrivateFiles } from './seal-private-files.ts'
 
 export interface VersionFiles extends SelectionOptions {
   /** What release 0.5.0 generated for the project: no rules for final slashes or hashed names. */
@@ -18,26 +18,34 @@ export async function importVersion(
   folder: string,
   root: string,
   { earlierGenerated, ...selection }: VersionFiles,
+  protectedPaths?: SealingOptions['protectedPaths'],
 ): Promise<{ imported: Imported; key?: Uint8Array }> {
   const { include = [] } = selection
   const scan = await scanFolder(folder, selection)
   const { withTrailingSlashes } = await import('../site-checks/trailing-slashes.ts')
   let found = ''
+  const sealings = [
+    ...(protectedPaths ? [true, false].map(isCodePrivate => ({ isCodePrivate, protectedPaths })) : []),
+    {},
+  ]
   // Release 0.5.0 added no rules for final slashes.
   for (const files of new Set([scan, await withTrailingSlashes(scan)])) {
     const imported = await hashFiles(files)
     found = formatCid(imported.root)
     if (found === root) return { imported }
-    if (!scan.files.has(optionsFile)) continue
-    const encrypted = await sealPrivateFiles(files)
-    const again = await hashFiles(encrypted.scan)
-    if (formatCid(again.root) === root) return { imported: again, key: encrypted.sealed.key }
+    for (const sealing of sealings) {
+      const { scan: encrypted, sealed } = await sealPrivateFiles(files, undefined, sealing)
+      const again = sealed && (await hashFiles(encrypted))
+      if (again && formatCid(again.root) === root) return { imported: again, key: sealed.key }
+    }
   }
   if (earlierGenerated !== undefined)
-    return importVersion(folder, root, { ...selection, generated: earlierGenerated })
+    return importVersion(folder, root, { ...selection, generated: earlierGenerated }, protectedPaths)
   if (!scan.files.has(optionsFile))
     throw new Fault('input/invalid', `${folder} contains ${found}, not ${root}`, {
-      hint: 'Check out the files of that version first.',
+      hint: protectedPaths
+        ? 'Check out the files of that version first. If another machine has encrypted some, use `inxt publish`.'
+        : 'Check out the files of that version first.',
     })
   // Release 0.4.0 published them as files.
   const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))

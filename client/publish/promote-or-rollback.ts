@@ -17,6 +17,7 @@ import { notePublished } from '../gate/published-here.ts'
 import { listPreviews } from '../io/preview-list.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
+import { readProtectedPaths } from '../rules/public-files.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
@@ -157,8 +158,16 @@ class StoredVersion {
         })
       }
     }
-    const { imported } = await importVersion(folder, this.#root, this.#request)
+    const { imported } = await this.#import(folder)
     return uploadMissingBlocks(this.#session, imported, this.#grant)
+  }
+
+  async #import(folder: string) {
+    const { account, edges } = this.#session
+    const paths = account.chain.addresses.builtIn
+      ? undefined
+      : await readProtectedPaths(edges, this.#request.name)
+    return importVersion(folder, this.#root, this.#request, paths)
   }
 
   /** A version whose key the edges of this name lack would answer with errors only. */
@@ -170,8 +179,7 @@ class StoredVersion {
       if (folder === undefined || !isFault(error, 'net/unreachable')) throw error
     })
     if (isStored) return
-    const key =
-      folder === undefined ? undefined : (await importVersion(folder, this.#root, this.#request)).key
+    const key = folder === undefined ? undefined : (await this.#import(folder)).key
     if (key === undefined)
       throw new Fault(
         'content/missing',

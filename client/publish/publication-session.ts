@@ -4,7 +4,7 @@
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { readAhead } from '../../base/io/read-ahead.ts'
-import { formatCid } from '../../content/dag/cid.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
@@ -28,11 +28,13 @@ import { leavePartners } from './leave-partners.ts'
 import {
   type Account,
   type ConfirmCost,
+  cidOf,
   type OwnedName,
   ownName,
   pointName,
   requireNotReplaced,
 } from './point-name.ts'
+import { withPrivateRules } from './private-rules.ts'
 import { askForReceipt, collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesNeeded, type Delivery } from './store-copies.ts'
@@ -145,7 +147,7 @@ export async function openSession(
     const channel = early.channel ?? openChannelOnce(chain)
     const account = { chain, ...(await chain.openRegistrar()) }
     const rights = await early.rights()
-    return new Session(options, { account, edges, reports, copies, channel, local, rights })
+    return new Session(options, { account, edges, reports, copies, channel, local, rights, label })
   } catch (error) {
     opening.then(({ chain }) => chain[Symbol.asyncDispose]()).catch(() => {})
     throw error
@@ -174,6 +176,7 @@ function openChannelOnce(chain: OpenChain): () => Promise<PrivateEdges> {
 }
 
 interface SessionStart extends Pick<Session, 'account' | 'edges' | 'reports' | 'copies' | 'channel'> {
+  readonly label: string
   readonly rights: SiteRights
   readonly local: LocalVersion | undefined
 }
@@ -198,11 +201,13 @@ export class Session implements Delivery, AsyncDisposable {
   /** The site's record and rights at the start. */
   readonly rights: SiteRights
   readonly #options: SessionOptions
+  /** Stored versions whose rule files `blocks` decrypts. */
+  readonly #roots: CID[]
   #earlyNotes: (() => Promise<NoteList>) | undefined
 
   constructor(
     options: SessionOptions,
-    { account, edges, reports, copies, channel, rights, local }: SessionStart,
+    { account, edges, reports, copies, channel, rights, local, label }: SessionStart,
   ) {
     const { chain, wallet } = account
     this.account = account
@@ -213,7 +218,10 @@ export class Session implements Delivery, AsyncDisposable {
     this.isTeam = chain.addresses.builtIn !== undefined && rights.team.rosterOf() !== undefined
     if (this.isTeam && wallet.signsUnasked) actAsMember(chain, wallet, channel())
     const stored = chain.stack.use(readBlocksFrom(edges, chain))
-    this.blocks = { get: async cid => (await local?.get(cid).catch(withoutFault)) ?? stored.get(cid) }
+    const live = cidOf(rights.record.contenthash)
+    this.#roots = live === undefined ? [] : [parseCid(live)]
+    const get = withPrivateRules({ chain, edges, name: label }, stored.get, this.#roots)
+    this.blocks = { get: async cid => (await local?.get(cid).catch(withoutFault)) ?? get(cid) }
     this.monitor = monitorEdges(edges, reports)
     this.steps = createSteps(options.onProgress)
     this.copies = copies
@@ -232,6 +240,7 @@ export class Session implements Delivery, AsyncDisposable {
   ): Promise<OwnedName> {
     const { account, edges, rights } = this
     const { makePublic } = this.#options
+    if (!('blocks' in next.version)) this.#roots.push(next.version)
     if (isLive && !rights.isFree && account.wallet.signsUnasked)
       this.#earlyNotes = readAhead(() => readNoteList(account.chain, this.monitor.live(), next.name, rights))
     await keepEncrypted(

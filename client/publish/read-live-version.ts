@@ -1,11 +1,13 @@
 // Reads from the live version of a site at the edges.
 
+import { parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { liveEdges } from '../edges/status.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { liveVersion } from './follow-source.ts'
+import { withPrivateRules } from './private-rules.ts'
 import { openChainOf } from './publication-session.ts'
 
 /** `root` is undefined for a name without a site. Faults: chain/*, content/*. */
@@ -16,7 +18,9 @@ export async function readLiveVersion<Result>(
   const { network } = request
   const name = await siteOf(request)
   await using chain = await openChainOf(request, network.edges)
-  using blocks = readBlocksFrom(await liveEdges(network), chain)
+  const edges = await liveEdges(network)
+  using blocks = readBlocksFrom(edges, chain)
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
-  return await read(blocks.get, await liveVersion(network.edges, name, contenthash))
+  const root = await liveVersion(network.edges, name, contenthash)
+  return await read(withPrivateRules({ chain, edges, name }, blocks.get, root ? [parseCid(root)] : []), root)
 }

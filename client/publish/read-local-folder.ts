@@ -2,10 +2,12 @@
 
 import { Fault } from '../../base/fault.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
+import { idInPlaceholder } from '../../edge/sites/encrypted-rules.ts'
 import type { SiteTree } from './compare-versions.ts'
-import { type Imported, readBlocks } from './hash-folder.ts'
+import { type Imported, type ImportedSite, readBlocks } from './hash-folder.ts'
 
-export function localTree({ root, blocks, sizes }: Imported): SiteTree {
+/** Encrypted rule files appear in place of their placeholders. */
+export function localTree({ root, blocks, sizes, sealed }: Imported & Partial<ImportedSite>): SiteTree {
   return {
     root,
     async get(cid) {
@@ -13,7 +15,7 @@ export function localTree({ root, blocks, sizes }: Imported): SiteTree {
       let bytes = inlineBytes(cid)
       if (blocks.has(text))
         await readBlocks({ root, blocks }, new Set([text]), async block => void (bytes = block.bytes))
-      if (bytes !== undefined) return bytes
+      if (bytes !== undefined) return sealed?.plainRules.get(idInPlaceholder(bytes) ?? '') ?? bytes
       throw new Fault('content/missing', `${text} is not a block of this site`)
     },
     sizeOf: path => sizes.get(path)?.sizeBytes,

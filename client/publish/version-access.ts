@@ -7,6 +7,7 @@ import { fileLimits } from '../../base/io/file.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import { middlewareName, optionsFile } from '../../edge/sites/function-routes.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 
@@ -30,9 +31,12 @@ export async function readAccess(get: GetBlock, root: CID): Promise<VersionAcces
     sealed?.entries.filter(path => middlewareName.test(path)).map(path => path.replace(/\.\w+$/, '')),
   )
   if (sealed?.hasGuardedFiles) guards.add('guarded files')
+  const hasFunctions = options !== undefined
+  const info = parsePrivateInfo(await readSiteFile(get, root, privateInfoFile, fileLimits.text))
+  if (info !== undefined) return { hasFunctions, keyId: info.keyId, guards: guards.add('encrypted rules') }
   const rules = await resolvePath(get, root, '_proxy.json')
   if (rules.kind === 'file') guards.add(formatCid(rules.cid))
-  return { hasFunctions: options !== undefined, keyId: sealed?.keyId, guards }
+  return { hasFunctions, keyId: sealed?.keyId, guards }
 }
 
 function sealedPartOf(text: string): v.InferOutput<typeof sealedOptions>['private'] | undefined {

@@ -5,10 +5,12 @@
 
 import type { CID } from 'multiformats/cid'
 import { fileText } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
+import { appliesAtHost, protectedPathsOfRules } from '../../edge/sites/protected-paths.ts'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { agreedVersion } from '../../services/ipfs/io/agreed-version.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
@@ -17,10 +19,12 @@ import { createSteps, type OnProgress } from '../operations/progress.ts'
 import type { Ask, ConsentQuestion } from '../operations/question.ts'
 import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, type OwnedName } from '../publish/point-name.ts'
+import { withPrivateRules } from '../publish/private-rules.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { lastVersion } from '../publish/version-history.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { lostProtection, type Protection, protectionOfFile } from './lost-protection.ts'
+import { findPublicFiles, readProtectedPaths } from './public-files.ts'
 
 interface Caller {
   readonly ask?: Ask<ConsentQuestion>
@@ -52,7 +56,29 @@ export async function confirmWeakening(
 
 /** Faults: rule/weakens, content/*, chain/*. */
 export async function keepProtection(caller: Caller, change: VersionChange): Promise<void> {
-  await confirmWeakening(caller, await describeWeakening(caller, change))
+  const { next } = change
+  const exposed = 'blocks' in next ? [] : await describePublicFiles(change, next)
+  await confirmWeakening(caller, [...(await describeWeakening(caller, change)), ...exposed])
+}
+
+/** For a version that this command has not built, and therefore not encrypted. Faults: content/*, net/unreachable. */
+export async function describePublicFiles(
+  { chain, edges, name: { label }, blocks }: Omit<VersionChange, 'next'>,
+  root: CID,
+): Promise<string[]> {
+  if (chain.addresses.builtIn !== undefined) return []
+  using reader = readBlocksFrom(edges, chain)
+  const get = withPrivateRules({ chain, edges, name: label }, (blocks ?? reader).get, [root])
+  const ofSite = await readProtectedPaths(edges, label)
+  const files = await readProtection(get, root)
+    .then(own => findPublicFiles(get, root, [...ofSite, ...protectedPathsOfRules(own.rules)]))
+    // Without its blocks or its key, a version shows nothing.
+    .catch(withoutFault)
+  if (files === undefined) return []
+  return [
+    `This version of ${label} has protected files in plain text, which anybody can read by CID: ${files}`,
+    `To encrypt them, publish its folder instead: inxt publish FOLDER ${label}`,
+  ]
 }
 
 /** Returns no lines if the next version protects all that the last one did. Faults: content/*, chain/*. */
@@ -79,9 +105,10 @@ export async function describeWeakening(
     return bytes
   }
   try {
-    const before = await readProtection(getLast, parseCid(last))
+    const site = { chain, edges, name: label }
+    const before = await readProtection(withPrivateRules(site, getLast, [parseCid(last)]), parseCid(last))
     if (before.rules.length === 0 && !before.httpsOnly) return []
-    const lost = lostProtection(before, await readProtection(get, root))
+    const lost = lostProtection(before, await readProtection(withPrivateRules(site, get, [root]), root))
     return lost.length > 0
       ? [`This version of ${label} drops or relaxes rules of ${proxyFileName}:`, ...lost]
       : []
@@ -103,7 +130,45 @@ export async function readLiveProtection(
 ): Promise<Protection> {
   const root = await rootOf(edges, name, contenthash)
   using stored = readBlocksFrom(edges, chain)
-  return root === undefined ? protectionOfFile() : await readProtection(stored.get, parseCid(root))
+  if (root === undefined) return protectionOfFile()
+  const cid = parseCid(root)
+  return await readProtection(withPrivateRules({ chain, edges, name }, stored.get, [cid]), cid)
+}
+
+interface LiveSite {
+  readonly chain: OpenChain
+  readonly edges: readonly NetworkEdge[]
+  readonly name: string
+  readonly contenthash: string
+}
+
+/** Refuses a new rule that would only seem to protect files. Faults: publish/discloses, content/*. */
+export async function requireNothingPublic(site: LiveSite, rule: SiteRule): Promise<void> {
+  const { name } = site
+  // The owner leaves the pages open at the site's own host.
+  if (!appliesAtHost(rule, `${name}.${site.chain.addresses.suffix}`)) return
+  const files = await findLivePublicFiles(site, [rule])
+  if (files === undefined) return
+  throw new Fault('publish/discloses', `the rule cannot protect files that are public already: ${files}`, {
+    meaning:
+      'On this network, anybody can read published files by their CID, and may keep them. The rule was not added.',
+    hint:
+      `Publish the site without these files, or run \`inxt unpublish ${name}\`. Then add the rule, and publish the ` +
+      'files: from then on they are encrypted. What was published before stays public.',
+  })
+}
+
+/** Names the files of the live version that `rules` protect, but that are public by CID. Faults: content/*. */
+export async function findLivePublicFiles(
+  site: LiveSite,
+  rules: readonly SiteRule[],
+): Promise<string | undefined> {
+  const { chain, edges } = site
+  const paths = protectedPathsOfRules(rules)
+  if (chain.addresses.builtIn !== undefined || paths.length === 0) return undefined
+  const root = await rootOf(edges, site.name, site.contenthash)
+  using stored = readBlocksFrom(edges, chain)
+  return root && (await findPublicFiles(stored.get, parseCid(root), paths))
 }
 
 async function rootOf(edges: readonly NetworkEdge[], name: string, contenthash: string) {

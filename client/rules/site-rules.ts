@@ -1,7 +1,7 @@
 // Lists, adds and removes the rules of a site. None of this needs a folder, a publication or a transaction.
 
 import { randomBytes } from 'node:crypto'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { requireEncodable } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
@@ -10,7 +10,12 @@ import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { isInForce, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
-import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
+import {
+  confirmWeakening,
+  findLivePublicFiles,
+  readLiveProtection,
+  requireNothingPublic,
+} from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
 import { warnOfOldCountries } from './old-countries.ts'
 import { findOpenHosts, protectsSomeHosts, readSiteHosts, settleHosts } from './open-hosts.ts'
@@ -85,6 +90,13 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
     })
     const live = [...inForce(changes).map(({ rule }) => rule), ...(inFile?.rules ?? [])]
     await warnOfOldCountries(request, live)
+    const site = { chain, edges: answering, name, contenthash: record.contenthash }
+    const exposed = await findLivePublicFiles(site, live).catch(withoutFault)
+    if (exposed !== undefined)
+      request.onWarning?.(
+        `Anybody can read protected files by their CID: ${exposed}. ` +
+          `To encrypt them, publish the site again: inxt publish FOLDER ${name}`,
+      )
     for (const what of new Set(live.flatMap(rule => ruleMistake(rule)?.what ?? [])))
       request.onWarning?.(`Replace a rule that does not work: ${what}.`)
     for (const { what, hint } of await findOpenHosts(chain, name, changes))
@@ -138,6 +150,8 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
     }
+    const site = { chain, edges: request.network.edges, name, contenthash: edges.rights.record.contenthash }
+    if (same === undefined) await requireNothingPublic(site, rule)
     if (rule.action === 'auth' && !request.skipTrial) {
       const page = pageOfRule(rule, host)
       const answers = await edges.testSignIn({ url: rule.url, ...page })

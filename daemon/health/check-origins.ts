@@ -2,9 +2,8 @@
 
 import { LRUCache } from 'lru-cache'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import type { Content } from '../../edge/dependencies.ts'
 import type { OriginState } from '../../edge/proxy/origin-state.ts'
-import { createRuleCache } from '../../edge/sites/rule-files.ts'
+import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import { type HealthChecks, observersMax } from '../../services/health/health-checks.ts'
 import { type CheckedSite, originTargets } from '../../services/health/origin-targets.ts'
@@ -15,7 +14,7 @@ import { originServers } from '../http/origins.ts'
 
 export interface OriginParts {
   readonly services: Service
-  readonly content: Pick<Content, 'resolve' | 'read'>
+  readonly rules: RuleCache
   readonly state: OriginState
   readonly domains: Pick<Domains, 'sitesByDomain' | 'onLabelsChange'>
   readonly versions: { labelsOf(...roots: string[]): string[] }
@@ -30,7 +29,6 @@ const storedMs = 10_000
 /** Returns a function that brings the origins of a site up to date. */
 export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginParts) {
   const { settings, sites, peers, clock, isPrivateNetwork } = host
-  const rules = createRuleCache(parts.content)
   const { application: openApplication, connectTunnel, functions } = parts.services
   const servers = {
     ...originServers(host, host.origins, { openApplication, connectTunnel }),
@@ -63,7 +61,7 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
       host.mayBeTestRestore() ? [] : isPrivateNetwork ? SiteTargets.allSites(host) : storedSites(),
     async load(label, root) {
       const tenure = host.tenures.keyOf(label)
-      return originTargets(await rules.load(root, AbortSignal.timeout(loadMs)), {
+      return originTargets(await parts.rules.load(root, AbortSignal.timeout(loadMs), label), {
         label,
         tenure,
         clock,

@@ -9,6 +9,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
+import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import { combineRoutes } from '../../services/combine-services.ts'
 import type { EdgeContext, ServiceContext } from '../../services/edge-context.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
@@ -27,6 +28,9 @@ interface Pipeline extends Pick<RoutesOptions, 'pull'> {
   readonly sites: Required<Sites>
   /** The files of sites, without the guards of functions. */
   readonly stored: Content
+  /** Also has the protected files, under the `filesRoot` of `rules`. */
+  readonly served: Content
+  readonly rules: RuleCache
   readonly ownHosts: readonly string[]
   /** Answers the requests that arrive over pinned TLS. */
   readonly answer: Handler
@@ -64,7 +68,7 @@ export function apiRoutes(
 function routesOptions(
   context: ServiceContext,
   { edge, api }: Pick<HttpSources, 'edge' | 'api'>,
-  { sites, stored, pull, collectUsage }: Pipeline,
+  { sites, served, rules, pull, collectUsage }: Pipeline,
 ): RoutesOptions {
   const { settings, meter } = context
   const { network, content, privacy, certificates } = edge
@@ -80,7 +84,8 @@ function routesOptions(
           return root !== undefined && isStored(root) ? name.label : []
         }),
       isStored,
-      files: stored,
+      files: served,
+      rules,
     },
     pull,
     status: api.status,

@@ -1,13 +1,14 @@
 // The parts of an edge that its HTTP side uses.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import type { Content, Routes } from '../../edge/dependencies.ts'
+import type { Routes } from '../../edge/dependencies.ts'
 import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { Welcome } from '../../edge/pipeline/welcome-page.ts'
 import type { OriginState } from '../../edge/proxy/origin-state.ts'
+import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { SiteAccess } from '../../services/access/site-access.ts'
 import type { CertificatePart } from '../../services/certificates/io/certificates.ts'
@@ -67,7 +68,7 @@ interface SiteSources {
   readonly siteRules: RuleStore
   readonly origins: OriginRules
   /** Starts the health checks of origins, whose results the workers share through `state`. */
-  readonly checkOrigins: (content: Content, state: OriginState) => void
+  readonly checkOrigins: (rules: RuleCache, state: OriginState) => void
 }
 
 /** The parts behind the edge's own API. */

@@ -11,11 +11,13 @@ import { publicPorts } from '../../config/public-ports.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Answer } from '../../edge/semantics/message.ts'
+import { createRuleCache, type ProtectedRootOf } from '../../edge/sites/rule-files.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { contentFor } from '../../services/content/content-for.ts'
 import { dagsOver, limitedBlocks } from '../../services/content/gateway-dags.ts'
 import { variantsFrom } from '../../services/content/open-compressed-variants.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
+import { protectedRootOf } from '../../services/functions/guarded-files.ts'
 import { countStorage } from '../../services/usage/storage-usage.ts'
 import { shareAccessRates } from '../workers/access-rates.ts'
 import { shareOrigins } from '../workers/origins.ts'
@@ -50,6 +52,10 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   })
   services.proxy?.resume(cache.saved)
   const stored = contentFor(context, content)
+  const served = services.functions?.withGuardedFiles?.(stored) ?? stored
+  const protectedRoot: ProtectedRootOf = (label, root) =>
+    protectedRootOf(sources.edge.tenures.keyOf(label), root)
+  const rules = createRuleCache(served, undefined, protectedRoot)
   // Load balancers and health checks may use the address where the edge listens.
   const ownHosts = [
     ...addressesOf(settings),
@@ -59,18 +65,19 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const routes = apiRoutes(context, sources, {
     sites,
     stored,
+    served,
+    rules,
     pull,
     ownHosts,
     // Both are created below, and need these routes.
     answer: (request): Answer => ingress(request),
     collectUsage: (): Promise<unknown> => collectUsage(),
   })
-  const served = services.functions?.withGuardedFiles?.(stored) ?? stored
   const versions = new SiteVersions(served)
   content.onDenyListChange(() => versions.clear())
   const confirmed = shareSites(context, sources, sites)
   const variants = variantsFrom(context)
-  sources.sites.checkOrigins(stored, originState)
+  sources.sites.checkOrigins(rules, originState)
   const ingress = createIngress({
     accessRates: shareAccessRates(group, sources.sites.siteRules.limits.memory),
     suffixes: [settings['edge.suffix']],
@@ -89,6 +96,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
       return () => Promise.reject(deniedFault(host))
     },
     content: served,
+    protectedRootOf: protectedRoot,
     versions,
     privacy,
     routes: privacy.guard(sources.edge.health.guard(confirmed(routes))),
@@ -127,7 +135,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     peer => privacy.isTeam() && privacy.isUnlimited({ peer }),
   )
   countStorage(context, network, content.pinnedSites)
-  const collectUsage = receiveTraffic(context, sources, sites, ingress)
+  const collectUsage = receiveTraffic(context, sources, sites, ingress, rules)
   shareContent(group, content, served, variants)
   for (const part of [
     services.functions,

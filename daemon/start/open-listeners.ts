@@ -103,8 +103,8 @@ async function httpSources(
       payments: early.payments,
       siteRules: early.siteRules,
       origins: sites.origins,
-      checkOrigins(stored, state) {
-        const originParts = { content: stored, state, services, domains, versions: content.versions }
+      checkOrigins(rules, state) {
+        const originParts = { rules, state, services, domains, versions: content.versions }
         core.targets.updateWith(checkOrigins(host, early.checks, originParts))
       },
     },

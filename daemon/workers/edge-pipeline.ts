@@ -7,6 +7,7 @@ import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
+import { protectedRootOf } from '../../services/functions/guarded-files.ts'
 import { openWorkerFunctions } from '../../services/functions/io/worker-functions.ts'
 import { openWorkerApplications } from '../../services/hosting/io/worker-applications.ts'
 import { openWorkerLog } from '../../services/request-log/io/worker-log.ts'
@@ -94,6 +95,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     },
     functions: functions && { ...functions, connect: () => functions.connect(forFunctions) },
     content,
+    protectedRootOf: (label, root) => protectedRootOf(tenureOf(label), root),
     versions,
     variants: stored.variants,
     accessRates: await link.call(accessRates, undefined),

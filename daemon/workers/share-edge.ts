@@ -6,6 +6,7 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Route, Routes, Sites } from '../../edge/dependencies.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
+import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import { collectMeters, type ServiceContext } from '../../services/edge-context.ts'
 import { isForVisitors } from '../../services/monitoring/failing-sites.ts'
 import { MirrorTable } from '../../services/partners/mirror-table.ts'
@@ -110,11 +111,12 @@ export function receiveTraffic(
   sources: Pick<HttpSources, 'edge' | 'sites' | 'traffic'>,
   sites: Sites,
   ingress: Handler,
+  rules: RuleCache,
 ): () => Promise<unknown> {
   const { settings, usage, trafficDetails } = context
   const { services, tenures, workers } = sources.edge
   const { countryOfClient, hashVisitor, siteOfHost, watch, reachability } = sources.traffic
-  const { answers, quiet } = reachability.connect(ingress)
+  const { answers, quiet } = reachability.connect(ingress, rules)
   receiveAnswers(workers.group, answers)
   const isOwnHost = (site: string, host: string): boolean =>
     host.endsWith(`.${site}.${settings['edge.suffix']}`) || siteOfHost(host) === site

@@ -27,7 +27,9 @@ export function accessRules(guard: AccessGuard, httpsPort: number, atEdge: Next 
   return (context, next) => {
     const { proxy } = required(context, 'rules')
     if (proxy === undefined || context.request.isForFiles || context.request.filesOf) return next(context)
-    if (proxy.error !== undefined) return closed(`${proxyFileName} is invalid: ${proxy.error}`)
+    // Only edges can read an encrypted file.
+    if (proxy.error !== undefined)
+      return atEdge?.(context) ?? closed(`${proxyFileName} is invalid: ${proxy.error}`)
     const lacksHttps = proxy.file.httpsOnly && httpsPort !== 0 && !context.request.secure
     // The origin may order its own certificate, and an authority asks over plain HTTP.
     if (lacksHttps && !required(context, 'target').text.startsWith('/.well-known/acme-challenge/'))

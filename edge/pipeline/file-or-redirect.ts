@@ -31,11 +31,12 @@ export function fileOrRedirect(
 ): IngressStep {
   return (context, next) => {
     const { request } = context
-    const site = required(context, 'site')
+    const rules = required(context, 'rules')
+    const named = required(context, 'site')
+    const site = rules.filesRoot === undefined ? named : { ...named, root: rules.filesRoot }
     const address = addressOf(context)
     const known = versions.file(site, address)
     if (known !== undefined) return next({ ...context, file: known })
-    const rules = required(context, 'rules')
     const requested = requestedAddress(context)
     const version = versions.versionOf(site)
     const resolve = (path: string) => resolveFile(context, path)

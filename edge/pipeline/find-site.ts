@@ -47,7 +47,7 @@ export function allowedFiles(sites: Sites, versions: SiteVersions): ResolveFile 
     const site = required(context, 'site')
     if (sites.refusesPath?.(site.label, context.request.filesOf?.root ?? site.root, [path]))
       throw new Fault('content/denied', `/${path} is on the deny list of this edge`)
-    return versions.resolve(site.root, path, context.request)
+    return versions.resolve(context.rules?.filesRoot ?? site.root, path, context.request)
   }
 }
 

@@ -61,7 +61,8 @@ export function currentAccessRules(sites: Sites, ruleCache: RuleCache, access: I
     const current = sites.find(label)
     // An isolated preview skips its own rules, even if it has the same files as the live version.
     if (typeof current === 'string' || (current.root === root && !isPreview)) return next(context)
-    const rules = ruleCache.cached(current.root) ?? ruleCache.load(current.root, context.request.signal)
+    const rules =
+      ruleCache.cached(current.root, label) ?? ruleCache.load(current.root, context.request.signal, label)
     const target = withoutEmptySegments(required(context, 'target'))
     // The version's own rules may need the password too, which `access` removes.
     return andThen(rules, rules =>
@@ -127,8 +128,13 @@ async function findVersion(
   context: RequestContext,
 ): Promise<string | undefined> {
   const path = required(context, 'target').segments.join('/')
+  const resolveIn = async (root: string) => {
+    const { signal } = context.request
+    const { filesRoot = root } = await sources.ruleCache.load(root, signal, required(context, 'site').label)
+    return sources.content.resolve(filesRoot, path, signal)
+  }
   for (const root of roots) {
-    const found = await sources.content.resolve(root, path, context.request.signal).catch(() => undefined)
+    const found = await resolveIn(root).catch(() => undefined)
     if (found?.kind === 'file' && (await isPlainFile(sources, root, context).catch(withoutFault))) return root
   }
   return undefined
@@ -140,7 +146,7 @@ async function isPlainFile(sources: EarlierSources, root: string, context: Reque
   const site = required(context, 'site')
   if ((await sites.mayRun?.(site.label, root)) === false) {
     if ((await sites.keepsFiles?.(site.label, root)) !== true) return false
-    const { proxy } = await ruleCache.load(root, context.request.signal)
+    const { proxy } = await ruleCache.load(root, context.request.signal, site.label)
     if (proxy?.error !== undefined || proxy?.file.access.some(restricts)) return false
   }
   const table = await functions?.find({ ...site, root }, context.request)

@@ -1,5 +1,5 @@
 // A rule protects a file at every URL that leads to it: a rewrite, a clean URL, or an error page. For `_proxy.json`
-// and middleware, that holds only in a team.
+// and middleware, that holds only where the file is not public by its CID: in a team, or if it is encrypted.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { SiteFunctions } from '../dependencies.ts'
@@ -21,15 +21,18 @@ export function protectedFiles(
   guard: AccessGuard,
   functions: SiteFunctions | undefined,
 ): IngressStep {
-  const inTeam: IngressStep = (context, next) => {
+  const byVersion: IngressStep = (context, next) => {
     const file = required(context, 'file')
     const target = required(context, 'target')
     const isElsewhere = cleanPath(file.segments) !== cleanPath(target.segments)
-    return andThen(isElsewhere ? functions?.find(file.site, context.request) : undefined, (table): Answer => {
-      const match = table?.match(file.segments)
-      if (match === 'source' || match?.guardsFiles) return missing(404, target)
-      return guardFile(guard, accessRulesOf(required(context, 'rules').proxy), context, next)
-    })
+    return andThen(
+      isElsewhere ? functions?.find(required(context, 'site'), context.request) : undefined,
+      (table): Answer => {
+        const match = table?.match(file.segments)
+        if (match === 'source' || match?.guardsFiles) return missing(404, target)
+        return guardFile(guard, accessRulesOf(required(context, 'rules').proxy), context, next)
+      },
+    )
   }
   return (context, next) => {
     const { isForFiles, filesOf, admission } = context.request
@@ -37,7 +40,12 @@ export function protectedFiles(
     const set = find(context)
     if (set === 'unknown') return rulesUnknown()
     if (admission) return guardFile(guard, set, { ...context, ...admission }, next)
-    return guardFile(guard, set, context, guard.sources.isTeam() ? admitted => inTeam(admitted, next) : next)
+    return guardFile(
+      guard,
+      set,
+      context,
+      guard.hidesFiles(context) ? admitted => byVersion(admitted, next) : next,
+    )
   }
 }
 

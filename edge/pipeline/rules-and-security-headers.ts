@@ -36,6 +36,7 @@ export function rulesAndSecurityHeaders(
   content: Pick<Content, 'resolve'>,
   ruleCache: RuleCache,
   securityFieldsOf: SecurityFields,
+  isByHash: (host: string) => boolean,
 ): IngressStep {
   const withSecurityFields = (context: RequestContext, response: IngressResponse): IngressResponse => {
     // The fields of a representation include them.
@@ -49,18 +50,20 @@ export function rulesAndSecurityHeaders(
   }
   return (received, next) => {
     const target = withoutEmptySegments(required(received, 'target'))
-    const { root } = required(received, 'site')
+    const { root, label, sequence } = required(received, 'site')
+    // A host that names only a CID opens no encrypted file.
+    const name = sequence === 0 && isByHash(required(received, 'authority').host) ? undefined : label
     const onward = (rules: SiteRules): Answer => {
       const context = { ...received, target, rules }
       return andThen(next(context), response => withSecurityFields(context, response))
     }
-    const before = ruleCache.cached(root)
+    const before = ruleCache.cached(root, name)
     if (before !== undefined) return onward(before)
     const { signal } = received.request
     // For a new root, start fetching the requested file while the rules are loaded.
     const { segments, directory } = target
     const path = directory || segments.length === 0 ? [...segments, 'index.html'] : segments
     content.resolve(root, path.join('/'), signal).catch(() => {})
-    return Promise.resolve(ruleCache.load(root, signal)).then(onward)
+    return Promise.resolve(ruleCache.load(root, signal, name)).then(onward)
   }
 }

@@ -18,7 +18,7 @@ export function limitPreviews(pull: OriginPull, sites: Sites, ruleCache: RuleCac
     const rules =
       typeof live === 'string'
         ? undefined
-        : (ruleCache.cached(live.root) ?? ruleCache.load(live.root, context.request.signal))
+        : (ruleCache.cached(live.root, label) ?? ruleCache.load(live.root, context.request.signal, label))
     return andThen(rules, rules => {
       const known = rules?.proxy?.origins.get(target.origin)
       if (known !== undefined && useOfSecrets(known) === useOfSecrets(own)) return pull(context, target)

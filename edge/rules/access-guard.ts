@@ -79,6 +79,11 @@ export class AccessGuard {
     })
   }
 
+  /** Whether `_proxy.json` keeps published files from the public. Otherwise anybody can read them by their CID. */
+  hidesFiles({ rules }: RequestContext): boolean {
+    return this.sources.isTeam() || rules?.filesRoot !== undefined
+  }
+
   #admit(
     context: RequestContext,
     set: RuleSet,
@@ -87,8 +92,7 @@ export class AccessGuard {
     next: Next,
   ): Answer {
     if (!matching.some(rule => rule.keepsOut)) return next(context)
-    // Outside a team, `_proxy.json` does not hide published files.
-    const hidesFiles = !set.isOfVersion || this.sources.isTeam()
+    const hidesFiles = !set.isOfVersion || this.hidesFiles(context)
     const logins = binding.filter(({ effect }) => effectTraits[effect.action].needsLogin)
     const guard = guardAmong(matching)
     // The traffic counter learns no page of a request with a rule.

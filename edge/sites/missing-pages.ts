@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseTarget } from '../semantics/request-target.ts'
+import { parsePrivateInfo, privateInfoFile } from './encrypted-rules.ts'
 import { locate, type SiteVersion } from './find-file.ts'
 import { FunctionRoutes, optionsFile } from './function-routes.ts'
 import { parseRoutes, routesFile } from './routes-file.ts'
@@ -26,6 +27,8 @@ export async function findMissingPages<Page extends { readonly host: string; rea
   pages: readonly Page[],
 ): Promise<Page[]> {
   if (pages.length === 0) return []
+  // Nobody without the key can tell which pages are encrypted.
+  if (parsePrivateInfo(await files.read(privateInfoFile))?.hasProtectedFiles) return []
   const [redirects, mayRunFor] = await Promise.all([files.read('_redirects'), functionPathsOf(files)])
   const version = {
     rules: readRules(redirects ? { _redirects: redirects } : {}).rules,

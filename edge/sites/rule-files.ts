@@ -7,9 +7,11 @@
 
 import { LRUCache } from 'lru-cache'
 import { fromUtf8 } from '../../base/bytes.ts'
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import type { Content } from '../dependencies.ts'
 import { collect } from '../semantics/body.ts'
+import { idInPlaceholder } from './encrypted-rules.ts'
 import { type Headers, headersBytesMax, noHeaders, parseHeaders } from './headers.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from './proxy-file.ts'
 import { ProxySettings } from './proxy-settings.ts'
@@ -26,6 +28,8 @@ export interface SiteRules {
   readonly headers: Headers
   /** A site without `_proxy.json` has none. */
   readonly proxy: ProxySettings | undefined
+  /** For a version with encrypted rule files: the root under which `Content` also has its protected files. */
+  readonly filesRoot?: string
 }
 
 export const noRules: SiteRules = { redirects: noRedirects, headers: noHeaders, proxy: undefined }
@@ -101,17 +105,27 @@ function textOf(bytes: Uint8Array, max: number): string | LineError {
 const textBytesMax = 4 * 1024 * 1024
 const sitesMax = 10_000
 
+/** The result differs for each owner of the name, so that a buyer gets nothing from a cache. */
+export type ProtectedRootOf = (label: string, root: string) => string
+
+const encryptedRules: SiteRules = {
+  ...noRules,
+  proxy: ProxySettings.closed('it is encrypted, and applies only under the name of its site'),
+}
+
+/** Encrypted rule files need the `label` of their site. Without it, the rules close the site. */
 export interface RuleCache {
   /** Rules that are already loaded. */
-  cached(root: string): SiteRules | undefined
+  cached(root: string, label?: string): SiteRules | undefined
   /** Synchronous if the rules are cached. Throws the Faults of reading files. */
-  load(root: string, signal: AbortSignal): SiteRules | Promise<SiteRules>
+  load(root: string, signal: AbortSignal, label?: string): SiteRules | Promise<SiteRules>
 }
 
 /** `onErrors` is called once for each root with errors in its rules. */
 export function createRuleCache(
   content: Pick<Content, 'resolve' | 'read'>,
   onErrors: (root: string, errors: readonly RuleError[]) => void = () => {},
+  protectedRootOf?: ProtectedRootOf,
 ): RuleCache {
   const parsed = new LRUCache<string, SiteRules>({ max: sitesMax, maxSize: textBytesMax })
   const loads = createSingleFlight<SiteRules>()
@@ -127,16 +141,31 @@ export function createRuleCache(
     const end = Math.min(sizeBytes, bytesMax[name] + 1)
     return end === 0 ? undefined : collect(content.read(root, cid, { start: 0, end }, signal), end)
   }
-  const read = async (root: string, signal: AbortSignal): Promise<SiteRules> => {
+  const read = async (root: string, signal: AbortSignal, isProtected: boolean): Promise<SiteRules> => {
     const files = await Promise.all(ruleFiles.map(name => fileOf(root, name, signal)))
-    const { rules, errors } = readRules(Object.fromEntries(ruleFiles.map((name, i) => [name, files[i]])))
+    const named = Object.fromEntries(ruleFiles.map((name, i) => [name, files[i]]))
+    const isEncrypted = idInPlaceholder(named[proxyFileName]) !== undefined
+    const { rules: found, errors } = isEncrypted ? { rules: encryptedRules, errors: [] } : readRules(named)
+    const rules = isProtected ? { ...found, filesRoot: root } : found
     if (errors.length > 0) onErrors(root, errors)
     const size = files.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 100)
     parsed.set(root, rules, { size })
     return rules
   }
+  const load = (root: string, signal: AbortSignal, isProtected = false) =>
+    parsed.get(root) ?? loads.join(root, all => read(root, all, isProtected), signal)
+  const openedRoot = (rules: SiteRules | undefined, root: string, label: string | undefined) =>
+    rules === encryptedRules && label !== undefined ? protectedRootOf?.(label, root) : undefined
   return {
-    cached: root => parsed.get(root),
-    load: (root, signal) => parsed.get(root) ?? loads.join(root, all => read(root, all), signal),
+    cached(root, label) {
+      const rules = parsed.get(root)
+      const opened = openedRoot(rules, root, label)
+      return opened === undefined ? rules : parsed.get(opened)
+    },
+    load: (root, signal, label) =>
+      andThen(load(root, signal), rules => {
+        const opened = openedRoot(rules, root, label)
+        return opened === undefined ? rules : load(opened, signal, true)
+      }),
   }
 }

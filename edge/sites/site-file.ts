@@ -42,7 +42,9 @@ export class SiteFile {
 
   constructor(found: FoundFile, { site, segments, changes, securityFields }: FileAddress) {
     const { cid, sizeBytes, status } = found
-    const { label, root, sequence } = site
+    const { label, sequence } = site
+    // The root of a version with private files has a suffix.
+    const root = site.root.split('~', 1)[0]!
     const mediaType = changes?.set.find(isContentType)?.[1] ?? found.mediaType
     // Only the URL that contains the hash may be cached for long, not a URL that a rule maps to it.
     const isLasting = status === 200 && isHashed(segments) && found.segments.join('/') === segments.join('/')

@@ -22,6 +22,7 @@ import {
   smokeTestRoot,
   statisticsRoot,
   valuesRoot,
+  versionsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { Publisher } from '../host.ts'
 import type { ContentRights } from '../privacy/content-rights.ts'
@@ -112,7 +113,7 @@ const isSmokeTest = ({ path }: UncheckedRequest['route']): boolean =>
 
 /** Whoever has seen a grant without a holder can repeat it, so it opens only the routes that release 0.5.0 had. */
 const needsHolder = ({ path }: UncheckedRequest['route']): boolean =>
-  [publisherApi.tryPage, publisherApi.migrateVersion, smokeTestApi.visitsOfSite].some(
+  [publisherApi.tryPage, publisherApi.migrateVersion, smokeTestApi.visitsOfSite, ruleApi.fileKeys].some(
     route => route.path === path,
   )
 
@@ -134,6 +135,7 @@ async function requiredRoot(
   if (route.path === smokeTestApi.visitsOfSite.path && action === 'publish' && root.startsWith(smokeTestRoot))
     return root
   if (route.path === ruleApi.liftBans.path) return root === liftBansRoot ? root : undefined
+  if (route.path === ruleApi.fileKeys.path) return root === versionsRoot ? root : undefined
   if (action === 'publish' || action === 'publish-previews') return formatCid(parseCid(root))
   const required =
     action === 'command'

@@ -3,14 +3,20 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { retry } from '../../base/io/poll.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { codeKeyBytes, codeKeyPurpose, keyIdOf } from '../../content/private-files.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import type { Host } from '../host.ts'
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
 import { publisherApi } from '../publish/api/publisher.ts'
+import { ruleApi } from '../rules/api.ts'
+import { siteFiles } from '../site-files.ts'
 import { labelOfTenure } from '../tenures.ts'
+import { protectedRootOf } from './guarded-files.ts'
+import { PrivateVersions } from './private-versions.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
 /** A new key may be at a single replica, so a busy one is asked again. */
@@ -60,6 +66,18 @@ export function codeKeyRoutes(host: Host, values: ReplicatedValues): Routes {
       const lasting = { metadata: undefined, expiresAt: undefined }
       await values.put(spaceFor(grant.name), keyIdOf(key), key, lasting)
       return {}
+    }),
+    ...serve(ruleApi.fileKeys, publishers, async ({ params: { name, root }, signal }) => {
+      requireAdmitted(host, name)
+      const versions = new PrivateVersions(siteFiles(host.sites.getBlock), (...key) =>
+        readCodeKey(values, ...key),
+      )
+      const version = protectedRootOf(tenures.keyOf(name), formatCid(parseCid(root)))
+      // A version without encrypted rule files has no such keys.
+      const files = await versions
+        .guardedOf(version, signal)
+        .catch(error => (isFault(error, 'config/invalid') ? [] : Promise.reject(error)))
+      return { keys: files.flatMap(({ path, key }) => (ruleFiles.some(one => one === path) ? key : [])) }
     }),
     ...serve(publisherApi.hasCodeKey, publishers, async ({ caller: { grant }, params }) => {
       requireAdmitted(host, grant.name)

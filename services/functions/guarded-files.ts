@@ -1,4 +1,5 @@
-// Decrypts the guarded files of published versions (content/private-files.ts) for `env.ASSETS`.
+// Decrypts the guarded files of published versions (content/private-files.ts) for `env.ASSETS`, and the protected
+// files for visitors who have passed the rules.
 
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
@@ -23,12 +24,14 @@ interface Index {
 
 /** No CID contains this character, so no visitor can name a private root or file. */
 export const mark = '~'
+/** Returns the text that stands for a root with its protected files, but without those that functions guard. */
+export const protectedRootOf = (tenure: string, root: string): string => root + mark + tenure
 export const indexBytesMax = 4 * privateIndexBytesMax
 export const keyOf = ({ key }: PrivateEntry): Buffer => Buffer.from(key, 'base64url')
 /** The id differs from the CID of the ciphertext, because caches of compressed files are shared by all sites. */
 const idOf = ({ key }: PrivateEntry): string => mark + hash('sha256', `file ${key}`)
 
-/** Returns content that also knows the roots of `privateRootOf`. */
+/** Returns content that also knows the roots of `privateRootOf` and `protectedRootOf`. */
 export function withGuardedFiles(content: Content, list: ListGuarded): Content {
   const publicRoot = (root: string): string => root.split(mark, 1)[0]!
   const open = cacheIndexes(list)

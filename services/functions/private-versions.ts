@@ -12,8 +12,9 @@ import {
   privateIndexFile,
   privatePathOf,
 } from '../../content/private-files.ts'
+import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import type { SiteFiles } from '../site-files.ts'
-import { indexBytesMax, keyOf, mark } from './guarded-files.ts'
+import { indexBytesMax, keyOf, mark, protectedRootOf } from './guarded-files.ts'
 
 export interface PrivateVersion {
   readonly tenure: string
@@ -47,17 +48,33 @@ export class PrivateVersions {
         if (wanted.length > filesMax || wanted.reduce((sum, one) => sum + one.sizeBytes, 0) > bytesMax)
           throw new Fault('bytes/too-large', `${path} has more than ${filesMax} files or ${bytesMax} bytes`)
         const found = new Map<string, Uint8Array>()
-        for (const entry of wanted) {
-          const bytes = await this.#read(version.root, privatePathOf(keyOf(entry)), entry.sizeBytes, signal)
-          found.set(entry.path, cipherAt(keyOf(entry)).update(bytes))
-        }
+        for (const entry of wanted) found.set(entry.path, await this.#decrypt(version.root, entry, signal))
         return found
       },
     }
   }
 
   async guardedOf(privateRoot: string, signal: AbortSignal): Promise<readonly PrivateEntry[]> {
-    return (await this.#open(privateRoot, signal)).guarded
+    const index = await this.#open(privateRoot, signal)
+    const isForFunctions = privateRoot.split(mark).length === 3
+    return [...(isForFunctions ? index.guarded : []), ...(index.protected ?? [])]
+  }
+
+  /** Decrypts a rule file of a version whose rule files are encrypted. */
+  async ruleFileOf(
+    tenure: string,
+    root: string,
+    path: string,
+    signal: AbortSignal,
+  ): Promise<Uint8Array | undefined> {
+    const entry = (await this.guardedOf(protectedRootOf(tenure, root), signal)).find(one => one.path === path)
+    return entry && this.#decrypt(root, entry, signal)
+  }
+
+  async #decrypt(root: string, entry: PrivateEntry, signal: AbortSignal): Promise<Uint8Array> {
+    return cipherAt(keyOf(entry)).update(
+      await this.#read(root, privatePathOf(keyOf(entry)), entry.sizeBytes, signal),
+    )
   }
 
   async #open(privateRoot: string, signal: AbortSignal): Promise<Opened> {
@@ -68,7 +85,10 @@ export class PrivateVersions {
   }
 
   async #load(privateRoot: string, signal: AbortSignal): Promise<Opened> {
-    const [root, tenure, keyId] = privateRoot.split(mark) as [string, string, string]
+    const [root, tenure, named] = privateRoot.split(mark) as [string, string, string?]
+    const keyId =
+      named ?? parsePrivateInfo(await this.#read(root, privateInfoFile, privateIndexBytesMax, signal))?.keyId
+    if (keyId === undefined) throw new Fault('config/invalid', `${privateInfoFile} is malformed`)
     const key = await this.#keyOf(tenure, keyId)
     const encrypted = await this.#read(root, privateIndexFile, privateIndexBytesMax, signal)
     const opened = openIndex(encrypted, key)

@@ -22,6 +22,7 @@ import {
 import { pageResponseOf } from '../../edge/semantics/page-response.ts'
 import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { idInPlaceholder } from '../../edge/sites/encrypted-rules.ts'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseNamedPaths, sendAsSmokeTest, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import type { Host } from '../host.ts'
@@ -37,7 +38,8 @@ import { requireAdmitted } from './secret-routes.ts'
 
 interface SmokeTestSources {
   readonly files: SiteFiles
-  readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'programOf'>
+  readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'programOf'> &
+    Partial<Pick<FunctionRunner, 'privateVersions'>>
   /** Returns the live databases and the log of a site. */
   readonly targetOf: (label: string) => MigrationTarget
   readonly pipeline: () => Handler | undefined
@@ -202,7 +204,13 @@ export function smokeTestRoute(
   /** The rules of both versions count, because the new one uses the data and the origins of the live one. */
   async function isGuarded(label: string, root: string, page: Page, signal: AbortSignal): Promise<boolean> {
     const roots = new Set([root, sites.rootOf(label) ?? root])
-    const proxyFiles = [...roots].map(one => readFile(one, proxyFileName, proxyFileBytesMax, signal))
+    const proxyFiles = [...roots].map(async one => {
+      const bytes = await readFile(one, proxyFileName, proxyFileBytesMax, signal)
+      if (idInPlaceholder(bytes) === undefined) return bytes
+      // A placeholder guards every page.
+      const opening = functions.privateVersions?.ruleFileOf(tenures.keyOf(label), one, proxyFileName, signal)
+      return (await opening?.catch(withoutFault)) ?? bytes
+    })
     return guardedPages(host.siteRules.of(label), await Promise.all(proxyFiles))(page)
   }
 

@@ -32,6 +32,8 @@ export const ruleChange = v.object({
   signature: hex(65),
 })
 
+const pathPatterns = v.pipe(v.array(line(2000)), v.readonly())
+
 const bans = v.object({
   bans: about(
     v.array(
@@ -77,6 +79,25 @@ export const ruleApi = defineRoutes({
       leftPartners: about(v.optional(v.array(v.string())), 'Partners that have stopped serving the site.'),
       unreachedPartners: about(v.optional(v.array(v.string())), 'Partners that may still serve the site.'),
     }),
+  },
+  protectedPaths: {
+    method: 'GET',
+    path: '/inxt/rules/<name>/protected-paths',
+    summary: 'Returns the paths whose files a publisher must encrypt. Only open networks answer.',
+    caller: 'anybody',
+    rate: { perS: 10, burst: 200 },
+    response: v.object({
+      rules: v.array(v.object({ paths: pathPatterns, except: v.optional(pathPatterns) })),
+    }),
+  },
+  fileKeys: {
+    method: 'GET',
+    path: '/inxt/rules/<name>/file-keys/<root>',
+    summary:
+      'Returns the keys of the encrypted rule files of a version. The root of the grant is `readversions`.',
+    caller: 'publisher',
+    action: 'publish',
+    response: v.object({ keys: v.array(v.string()) }),
   },
   listBans: {
     method: 'GET',

@@ -8,6 +8,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
+import { protectedPathsOf } from '../../edge/sites/protected-paths.ts'
 import type { Host } from '../host.ts'
 import type { NewRule, Withdrawal } from '../partners/api.ts'
 import { isInForce, type RuleChange, ruleApi, ruleChange } from './api.ts'
@@ -28,6 +29,15 @@ export function ruleRoutes(host: Host, store: RuleStore, addRule?: AddRule): Rou
       await store.requireKnown()
       // The command of a later release needs its own rules in the list to remove them.
       return { changes: store.changesOf(name) as RuleChange[] }
+    }),
+    ...serve(ruleApi.protectedPaths, async ({ params: { name } }) => {
+      if (host.isPrivateNetwork)
+        throw new Fault('access/denied', 'a private network keeps its rules to itself')
+      await store.requireKnown()
+      const packed = store.of(name)
+      if (packed === 'unknown')
+        throw new Fault('net/unreachable', `this edge does not have the rules of ${name}`)
+      return { rules: protectedPathsOf(packed?.rules ?? []) }
     }),
     ...serve(ruleApi.change, signers(host), async ({ params: { name }, query, body: change }) => {
       await store.requireKnown()

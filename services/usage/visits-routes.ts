@@ -11,6 +11,7 @@ import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { findMissingPages } from '../../edge/sites/missing-pages.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import { isPlainPath, parseNamedPaths, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { decodeGrant, smokeTestRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { GrantCheck } from '../access/check-grant.ts'
@@ -34,6 +35,8 @@ export interface VisitsOptions extends UsageRouteOptions {
   /** Reading any other version would fetch it from other edges. */
   readonly isStored: (root: string) => boolean
   readonly files: Pick<Content, 'resolve' | 'read'>
+  /** Without it, a version with encrypted rule files has only guarded pages. */
+  readonly rules?: RuleCache
   readonly hasLocalSecret: SeesDetails
   readonly now: () => number
 }
@@ -116,7 +119,7 @@ async function visitsOf(options: VisitsOptions, label: string): Promise<SiteVisi
 
 /** Returns the named paths, and the pages that no earlier publication has removed. */
 async function readLiveVersion(
-  { sites, files, isStored }: VisitsOptions,
+  { sites, files, rules, isStored }: VisitsOptions,
   label: string,
   pages: readonly VisitedPage[],
 ): Promise<{ named: string[]; present: readonly VisitedPage[]; isGuarded: IsGuarded }> {
@@ -126,16 +129,18 @@ async function readLiveVersion(
   const unread = { named: [], present: pages, isGuarded: guardedPages(sites.rulesOf?.(label), []) }
   if (!isStored(site.root)) return unread
   const signal = AbortSignal.timeout(readMs)
-  const resolve = (path: string) => files.resolve(site.root, path, signal)
+  let { root } = site
+  const resolve = (path: string) => files.resolve(root, path, signal)
   const read = async (path: string): Promise<Uint8Array | undefined> => {
     const file = await resolve(path)
     if (file.kind !== 'file') return undefined
     const end = file.sizeBytes
     return end === 0
       ? new Uint8Array()
-      : collect(files.read(site.root, file.cid, { start: 0, end }, signal), fileBytesMax)
+      : collect(files.read(root, file.cid, { start: 0, end }, signal), fileBytesMax)
   }
   try {
+    root = (await rules?.load(root, signal, label))?.filesRoot ?? root
     const { paths } = parseNamedPaths(Buffer.from((await read(smokeTestFile)) ?? []).toString())
     const missing = await findMissingPages({ resolve, read }, pages)
     const isGuarded = guardedPages(sites.rulesOf?.(label), [await read(proxyFileName)])

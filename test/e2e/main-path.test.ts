@@ -12,6 +12,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parseJson } from '../../base/schema.ts'
 import * as operations from '../../client/inxt.ts'
+import { encryptedPath } from '../../client/publish/internal-paths.ts'
 import type { ResolverStatus } from '../../local-resolver/api/status.ts'
 import { inxt, projectRoot, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
@@ -178,7 +179,7 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     })
     const changes = await operations.diffVersions({ ...request, before: first.root, after: second.root })
     assert.deepEqual(
-      changes.map(({ path }) => path),
+      changes.map(({ path }) => path).filter(path => !encryptedPath.test(path)),
       ['_proxy.json'],
     )
     assert.equal((await operations.rollback(request)).root, first.root)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -256,6 +256,84 @@ describe('a site that is nothing but its origin', () => {
     await json('proxy', 'gallery', '--cache-assets', '1h')
     assert.match(await twice('/img/logo.png'), /; hit/)
     assert.match(await twice('/'), /fwd=uri-miss/)
+  })
+
+  test('has neither its origin nor a protected file in any block', async () => {
+    const { edges } = shared.network
+    const site = join(shared.folder, 'office')
+    const write = (path: string, text: string) => writeFile(join(site, path), text)
+    const errorOf = async (line: string) => JSON.parse((await run(...line.split(' '), '--json')).stdout).error
+    const blocksOf = async ({ root, holders }: { root: string; holders: string[] }): Promise<string> => {
+      const { address, httpPort: port } = edges.find(edge => edge.address === holders[0])!
+      const car = await loadPage({ address, port, host: address, path: `/ipfs/${root}?format=car` })
+      assert.match(`${car.body}`, /public start page/)
+      return `${car.body}`
+    }
+    const visit = async (path: string, headers = {}, host = 'office.inxt'): Promise<string> => {
+      const to = { scheme: 'https', rejectUnauthorized: false, host, path, headers } as const
+      const pages = await Promise.all(
+        edges.map(one => loadPage({ ...to, address: one.address, port: one.httpsPort })),
+      )
+      return [...new Set(pages.map(({ status, body }) => (status === 200 ? `${body}` : status)))].join()
+    }
+    await mkdir(join(site, 'staff'), { recursive: true })
+    await write('index.html', 'public start page')
+    await write('_redirects', '/old / 301')
+    await write('staff/salaries.csv', 'first salaries')
+    const plain = await json('publish', site, 'office')
+    assert.doesNotMatch(await blocksOf(plain), /_private/)
+    const secrets = join(shared.folder, 'office.env')
+    await writeFile(secrets, 'USERS=ann:right\n')
+    await json('secret', 'import', secrets, 'office', '--yes')
+
+    const password = 'rule add office password --secret USERS --path /staff/* --yes'
+    const refusal = await errorOf(password)
+    assert.match(
+      `${refusal.message} ${refusal.hint}`,
+      /already: \/staff\/salaries\.csv.*inxt unpublish office/,
+    )
+    for (const rule of [
+      'limit 1000/min',
+      'block --address 192.0.2.7',
+      'block --path /*.php',
+      'block --method POST',
+    ])
+      await json(...`rule add office ${rule}`.split(' '))
+    await json('unpublish', 'office', '--yes')
+    await json(...password.split(' '))
+
+    await write('staff/salaries.csv', 'second salaries')
+    await write('board.txt', 'minutes of the board')
+    await write('_redirects', `/weather ${origin}/forecast?appid=KEY 200\n/detour /board.txt 200`)
+    await write('_proxy.json', JSON.stringify({ access: [{ path: '/board.txt', passwordSecret: 'USERS' }] }))
+    const preview = await json('publish', site, 'office', '--preview')
+    const published = await json('publish', site, 'office')
+    assert.equal(preview.cid, published.root)
+    assert.doesNotMatch(await blocksOf(published), /salaries|minutes|appid|forecast|127\.0\.0\.1/)
+    const authorization = `Basic ${btoa('ann:right')}`
+    assert.equal(await visit('/'), 'public start page')
+    for (const path of ['/staff/salaries.csv', '/board.txt', '/detour'])
+      assert.equal(await visit(path), '401')
+    assert.equal(await visit('/staff/salaries.csv', { authorization }), 'second salaries')
+    assert.equal(await visit('/staff/salaries.csv', { authorization, range: 'bytes=7-' }), '206')
+    assert.equal(await visit('/detour', { authorization }), 'minutes of the board')
+    assert.ok((await visit('/weather')).includes(new URL(origin).host))
+    assert.ok(requested.includes('/forecast?appid=KEY'))
+    assert.equal(await visit('/_redirects', { authorization }), '404')
+
+    // A host that names only the CID has no key.
+    const { address, httpPort: port } = edges[0]!
+    const byCid = { address, port, host: `${published.root}.ipfs.inxt`, path: '/staff/salaries.csv' }
+    assert.equal((await loadPage(byCid)).status, 503)
+
+    const laptop = { XDG_CACHE_HOME: join(shared.folder, 'other-laptop') }
+    const read = await commands.run(['proxy', 'office', '--json', '--data', shared.data], laptop)
+    assert.partialDeepStrictEqual(JSON.parse(outputOf(read)), { origins: [origin], isEditable: false })
+    assert.equal((await run('rule', 'list', 'office')).stderr, '')
+    const back = `rollback office ${plain.root}`
+    assert.match((await errorOf(back)).message, /in plain text.*\/staff\/salaries\.csv/)
+    await json(...back.split(' '), '--weaken-protection')
+    assert.match((await run('rule', 'list', 'office')).stderr, /by their CID: \/staff\/salaries\.csv/)
   })
 
   test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {

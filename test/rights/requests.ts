@@ -61,7 +61,7 @@ export async function tryRoute(place: Place, route: RouteDefinition, caller: Cal
   const path = route.path
     .replace('<name>', name)
     .replace('<id>', '0'.repeat(32))
-    .replace(/\/(trial|migrations)\/<root>/, `/$1/${place.cid}`)
+    .replace(/\/(trial|migrations|file-keys)\/<root>/, `/$1/${place.cid}`)
   const headers = { ...(authorization && { authorization }), 'content-type': 'application/json' }
   for (;;) {
     const options = { method: route.method, headers, body, bytesMax: 2 ** 20, totalMs: 60_000 }
@@ -151,7 +151,7 @@ async function credentialsFor(
   }
   const terms = {
     name,
-    root: roots[route.action!]!,
+    root: route.path === ruleApi.fileKeys.path ? grants.versionsRoot : roots[route.action!]!,
     untilAt: at + grants.grantLifeMsMax,
     holder: channel.holder,
   }

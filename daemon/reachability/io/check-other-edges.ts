@@ -12,6 +12,7 @@ import { integerBelow } from '../../../base/random.ts'
 import { ProbeClient, type ProbeTarget } from '../../../client/checks/probe-client.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
+import type { RuleCache } from '../../../edge/sites/rule-files.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
 import type { FailingPaths, PathCheck } from '../../../overlay/health/failing-paths.ts'
 import {
@@ -49,7 +50,7 @@ export interface Reachability {
   /** Returns the path for which this edge has left a site. */
   failingPath(label: string): string | undefined
   /** Starts the comparison of failed paths, which needs the pipeline. The results take the answers to visitors. */
-  connect(ingress: Handler): { readonly answers: RealAnswers; readonly quiet: QuietSites }
+  connect(ingress: Handler, rules: RuleCache): { readonly answers: RealAnswers; readonly quiet: QuietSites }
 }
 
 interface Parts extends ComparisonParts {
@@ -128,10 +129,10 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   // The restored verdicts must apply before DNS answers.
   await turn()
   stack.defer(startInterval(turnMs, turn, onError))
-  const connect: Reachability['connect'] = ingress => {
+  const connect: Reachability['connect'] = (ingress, rules) => {
     logsFrom = realClock.now() + reprobedMs
     const answers = new RealAnswers(realClock.now)
-    paths = comparePaths(context, parts, ingress, answers, restored.checks)
+    paths = comparePaths(context, { ...parts, rules }, ingress, answers, restored.checks)
     return { answers, quiet }
   }
   return { own: () => own.closed, failingPath, connect }

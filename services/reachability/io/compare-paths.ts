@@ -9,7 +9,7 @@ import { realRandom } from '../../../base/io/secure-random.ts'
 import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../../base/schema.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
-import { createRuleCache } from '../../../edge/sites/rule-files.ts'
+import type { RuleCache } from '../../../edge/sites/rule-files.ts'
 import { parseNamedPaths, smokeTestFile } from '../../../edge/sites/smoke-test-paths.ts'
 import {
   type CheckOutcome,
@@ -22,7 +22,6 @@ import {
 import type { RealAnswers } from '../../../overlay/health/real-answers.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
-import { contentFor } from '../../content/content-for.ts'
 import type { ContentPart } from '../../content/content-part.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { LiveEdge } from '../../live-edges.ts'
@@ -45,6 +44,8 @@ export interface ComparisonParts {
   readonly isPrivate: boolean
 }
 
+type PartsWithRules = ComparisonParts & { readonly rules: RuleCache }
+
 const questionSchema = v.object({
   label: v.string(),
   check: pathCheckSchema,
@@ -57,7 +58,7 @@ const answerSchema = v.object({
 
 export function comparePaths(
   context: EdgeContext,
-  parts: ComparisonParts,
+  parts: PartsWithRules,
   ingress: Handler,
   answers: RealAnswers,
   restored: readonly PathCheck[],
@@ -68,7 +69,7 @@ export function comparePaths(
   const checks = new OwnChecks({
     answers,
     hostsOf: parts.hostsOf,
-    load: checksOfLiveVersions(context, parts),
+    load: checksOfLiveVersions(parts),
     request: check => checkPath(ingress, check),
     random: realRandom,
   })
@@ -105,8 +106,7 @@ export function comparePaths(
   return paths
 }
 
-function checksOfLiveVersions(context: EdgeContext, { content, network }: ComparisonParts) {
-  const rules = createRuleCache(contentFor(context, content))
+function checksOfLiveVersions({ content, network, rules }: PartsWithRules) {
   const files = siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal }))
   return async (label: string, host: string): Promise<SiteChecks | 'unreadable' | undefined> => {
     const name = network.name(label)
@@ -116,7 +116,7 @@ function checksOfLiveVersions(context: EdgeContext, { content, network }: Compar
     try {
       const found = await files.read(root, smokeTestFile, { bytesMax: fileLimits.text, filesMax: 1 }, signal)
       const { paths } = parseNamedPaths(Buffer.from(found.get(smokeTestFile) ?? []).toString())
-      return new SiteChecks(label, host, await rules.load(root, signal), paths)
+      return new SiteChecks(label, host, await rules.load(root, signal, label), paths)
     } catch (error) {
       if (!isFault(error) && !signal.aborted) throw error
       return 'unreadable'
