@@ -2,8 +2,8 @@
 
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
-import { hasHost } from '../../edge/rules/rule-matcher.ts'
 import {
+  hasHost,
   keepsOut,
   ruleLimits,
   ruleTraits,

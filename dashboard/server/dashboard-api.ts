@@ -1,5 +1,4 @@
 // The HTTP interface of the dashboard. On an open network, these routes need no sign-in; visitor-api.ts has the others.
-// On a private one, they show each visitor only what that visitor may see.
 //
 //   GET /                          the page; its other files have their names
 //   GET /network                   the edges in short

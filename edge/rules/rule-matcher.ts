@@ -9,6 +9,7 @@ import { hasAddress } from './address-set.ts'
 import { type Conditions, type Effect, effectTraits, type PackedRule } from './packed-rules.ts'
 import { mayHaveParameter, type NamedValue, Query, surelyHasParameter, valueTest } from './query-matcher.ts'
 import { namesOfFile, RulePaths, readingsOf, type Segments } from './rule-paths.ts'
+import { hasHost } from './site-rule.ts'
 
 const agentLengthMax = 512
 
@@ -134,9 +135,6 @@ export function skips({ effect: allow }: RuleMatcher, { effect }: RuleMatcher): 
 export function guardAmong(matching: readonly RuleMatcher[]): RuleMatcher | undefined {
   return matching.find(rule => rule.keepsOut && !matching.some(one => one.isForEverybody && skips(one, rule)))
 }
-
-export const hasHost = (hosts: readonly string[], host: string): boolean =>
-  hosts.some(one => (one[0] === '*' ? host.endsWith(one.slice(1)) : host === one))
 
 /** Some frameworks take "post" for POST. */
 export const hasMethod = (methods: readonly string[], method: string): boolean =>

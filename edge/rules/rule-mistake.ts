@@ -6,9 +6,9 @@ import { pathMistake } from '../sites/path-mistake.ts'
 import { type Pattern, parsePattern } from '../sites/path-pattern.ts'
 import { addressSetOf, unionOf } from './address-set.ts'
 import { type NamedValue, valueTest } from './query-matcher.ts'
-import { hasHost, hasMethod } from './rule-matcher.ts'
+import { hasMethod } from './rule-matcher.ts'
 import { RulePaths, readingsOf } from './rule-paths.ts'
-import type { Condition, RuleConditions, SiteRule } from './site-rule.ts'
+import { type Condition, hasHost, type RuleConditions, type SiteRule } from './site-rule.ts'
 
 /** `text` is the value that is wrong. */
 export function ruleMistake({

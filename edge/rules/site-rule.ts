@@ -211,6 +211,9 @@ export type SiteRule = Infer<typeof siteRule>
 export const hasQueries = ({ when, unless }: SiteRule): boolean =>
   (when?.queries ?? unless?.queries) !== undefined
 
+export const hasHost = (hosts: readonly string[], host: string): boolean =>
+  hosts.some(one => (one[0] === '*' ? host.endsWith(one.slice(1)) : host === one))
+
 export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean => ruleTraits[action].keepsOut
 
 export const isProtective = ({ action }: SiteRule): boolean => ruleTraits[action].isProtective
