@@ -7,8 +7,9 @@
 //   ├─ tunnelledService: a machine behind a router, after siteRules
 //   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ answerAsHome ─ siteRules ─ earlierFiles ──────────────┐
 //   ┌────────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ rulesAndSecurityHeaders ─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect
-//      (or proxy/origin-pull.ts) ─ protectedFiles ─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
+//   └─ rulesAndSecurityHeaders ─ httpsRedirect ─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods
+//      ─ fileOrRedirect (or proxy/origin-pull.ts) ─ protectedFiles ─ chooseCompression ─ preconditions ─ serveRange
+//      ─ sendFile
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
@@ -33,6 +34,7 @@ import { allowedFiles, findSite } from './pipeline/find-site.ts'
 import { finishResponse } from './pipeline/finish-response.ts'
 import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
+import { type HttpsRedirect, httpsRedirect } from './pipeline/https-redirect.ts'
 import { isolateAccess, isolateOrigins } from './pipeline/isolated-previews.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
@@ -106,6 +108,8 @@ export interface IngressOptions {
   readonly hstsS?: number
   /** Sites that want HTTPS only are redirected to this port. Without it, or with 0, they are served as they are. */
   readonly httpsPort?: number
+  /** Without it, only sites that ask for HTTPS are redirected. */
+  readonly httpsRedirect?: HttpsRedirect | undefined
   /** Whether domains outside the suffixes lack certificates, as with a local authority. */
   readonly hasPlainDomains?: boolean
   readonly hasCertificate?: HasCertificate
@@ -156,6 +160,8 @@ export function createIngress(options: IngressOptions): Handler {
   const access = accessRules(guard, httpsPort, atEdge)
   const rulesOf = findRules(sites, isByHash)
   const ownRules = siteRules(rulesOf, guard)
+  const upgrade = httpsRedirect(options.httpsRedirect, guard.limits)
+  const tunnelRules: IngressStep = (context, next) => upgrade(context, secure => ownRules(secure, next))
   const otherHosts = options.findSite ?? cidHosts(options.gateway ?? {}, suffixes, findSite(sites, suffixes))
   const ownChain = joinSteps<RequestContext, Answer>(
     [fitPathsOnly(), gateway(content, suffixes[0]!, options.gateway), edgeRoutes(options.routes, hosts)],
@@ -173,13 +179,14 @@ export function createIngress(options: IngressOptions): Handler {
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
       startPage(suffixes, options.routes, options.findDashboard, options.readWelcome),
-      tunnelledService(options.findTunnelled, suffixes[0]!, ownRules),
+      tunnelledService(options.findTunnelled, suffixes[0]!, tunnelRules),
       previewLinks(options.privacy, sites, suffixes, guard),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
       answerAsHome(options.functions),
       ownRules,
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),
       rulesAndSecurityHeaders(content, ruleCache, securityFields, isByHash),
+      upgrade,
       isolateAccess(access, sites),
       functions(options.functions, isByHash, suffixes, rulesOf),
       originForOtherMethods(pull),

@@ -134,7 +134,7 @@ await run(
   laptop,
   'inxt service register demo --type http --port 8000 --under mysite --through-edge >tunnel.log 2>&1 &',
 )
-await prints(proxy, 'curl -s -m 5 http://demo.mysite.cdn.example.org/', /tunnelled/)
+await prints(proxy, 'curl -skL -m 5 http://demo.mysite.cdn.example.org/', /tunnelled/)
 
 const { stdout: status } = await laptop.run(`inxt status --roots ${world.root}`)
 assert.match(status, /this machine cannot reach any name server\b.*Changes can be made/s)

@@ -21,7 +21,7 @@ import {
 import { addPublisher, type Publisher, type Site } from './chaos/operators/publisher.ts'
 import { visitAt } from './chaos/operators/visit.ts'
 import { until } from './harness/processes.ts'
-import { Browser, fetchSite, lookUp } from './harness/visitor.ts'
+import { Browser, followToHttps, lookUp } from './harness/visitor.ts'
 import { describeExperiments } from './mission-experiments.ts'
 import type { Mechanism } from './mission-switches.ts'
 import { enterPrivateNetwork } from './private-network.ts'
@@ -127,7 +127,12 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
       edge => !holders.includes(edge) && new Set(holders.map(holder => areNear(holder, edge))).size === 2,
     )
     const fetching = choosing.map(async edge => {
-      const { headers, body } = await fetchSite({ address: edge.address, httpPort: 80 }, host, `/${path}`)
+      const { headers, body } = await followToHttps({
+        address: edge.address,
+        host,
+        path: `/${path}`,
+        timeout: 120_000,
+      })
       assert.ok(body.equals(bytes))
       const source = edges.find(other => other !== edge && `${headers['cache-status']}`.includes(other.peer))
       return source === undefined ? [] : [areNear(source, edge)]

@@ -270,7 +270,7 @@ describe('the recipes', () => {
     await refuses(importing(servers[1]), /shop.example.com would leave .*\nblock: path \/admin/)
     await soonGets(403, 'http://shop.example.com/admin/')
     await lab.type(`${importing(servers[1])} --weaken-protection`)
-    await soonGets(/192.0.2.11/, 'http://shop.example.com/admin/')
+    await soonGets(/192.0.2.11/, 'http://shop.example.com/admin/', '-L')
   })
 
   test('a rule that a dead edge lacks is no success, and a second attempt adds no second rule', async () => {

@@ -24,7 +24,7 @@ import {
 import { addPublisher, contentOf, type Publisher, type Site } from './chaos/operators/publisher.ts'
 import { writeSite } from './chaos/sites.ts'
 import { until } from './harness/processes.ts'
-import { fetchSite, lookUp } from './harness/visitor.ts'
+import { followToHttps, lookUp } from './harness/visitor.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'
@@ -67,6 +67,9 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     'origin.ports=1-65535',
   ]
 
+  const visitCareless = (name: string, path = '/') =>
+    followToHttps({ address: careless.plan.address, host: `${name}.${suffix}`, path, timeout: 120_000 })
+
   function createCertificate(name: string): string {
     const words = `req -x509 -newkey rsa:2048 -nodes -subj /CN=${name} -addext subjectAltName=DNS:*.${suffix}`
     execFileSync('openssl', `${words} -keyout ${name}.key -out ${name}.pem`.split(' '), {
@@ -86,6 +89,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     const http = `
       proxy_cache_path ${mkdtempSync(join(folder, 'cache-'))} keys_zone=pages:1m use_temp_path=off;
       proxy_cache_key $scheme$host$request_uri; proxy_set_header Host $host; proxy_http_version 1.1;
+      proxy_set_header X-Forwarded-For $remote_addr;
       server { ${plain} location / { ${pass} } }
       server { ${plain} server_name .${suffix}; ${certificate ? 'return 301 https://$host$request_uri;' : paths} }
       ${certificate && `server { ${secure} ${paths} }`}`
@@ -96,7 +100,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
 
   /** Loads the start page from the careless edge, and returns the version that it names. */
   function readVersion(): string {
-    const words = `-sfL --noproxy * --retry 5 --retry-connrefused --cacert trusted.pem -o page -w %header{x-inxt-site}`
+    const words = `-sfL --noproxy * --retry 5 --retry-connrefused --cacert issuer.pem -o page -w %header{x-inxt-site}`
     const target = ['--connect-to', `::${careless.plan.address}:`, `http://${site.name}.${suffix}/`]
     const [program, ...inside] = network.inside(network.regions[0]!.machine)
     return execFileSync(program!, [...inside, 'curl', ...words.split(' '), ...target], {
@@ -258,11 +262,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
       '--yes',
     ])
     refused = careless.plan.address
-    t.diagnostic(
-      await untilNamed('proxied', false, () =>
-        fetchSite(endpointOf(careless), `proxied.${suffix}`, '/api/orders?token=1'),
-      ),
-    )
+    t.diagnostic(await untilNamed('proxied', false, () => visitCareless('proxied', '/api/orders?token=1')))
     assert.equal(await reasonFor('proxied'), 'fails or is stale for the site')
     assert.match(await publisher.doctor('proxied'), /\/api\/\* fails at /)
     await untilNamed(site.name, true)
@@ -279,7 +279,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
       t.diagnostic(await untilNamed(site.name, false))
       assert.equal(await publisher.publish(site), undefined)
       await until('it serves the new version', deadlineMs, async () => {
-        const { body } = await fetchSite(endpointOf(careless), `${site.name}.${suffix}`, '/')
+        const { body } = await visitCareless(site.name)
         return body.equals(contentOf(site.name, site.confirmed, 'index.html')) || undefined
       })
     }
@@ -304,9 +304,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
   test('an edge withdraws from a site that it refuses as unpaid', async () => {
     await careless.start(['payments.prices=million-requests=1000', 'payments.credit=0'])
     await until('the edge refuses the site', deadlineMs, async () => {
-      return (
-        (await fetchSite(endpointOf(careless), `${site.name}.${suffix}`, '/')).status === 402 || undefined
-      )
+      return (await visitCareless(site.name)).status === 402 || undefined
     })
     await untilNamed(site.name, false)
     await until(
@@ -339,7 +337,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
         careless.plan.address,
       )
     assert.ok(await poll({ withinMs: deadlineMs, pauseMs: 20 }, isNamed))
-    assert.equal((await fetchSite(endpointOf(careless), `${site.name}.${suffix}`, '/')).status, 200)
+    assert.equal((await visitCareless(site.name)).status, 200)
     await restarted
   })
 

@@ -39,7 +39,12 @@ export function requireOrigin(text: string): string {
 export function proxySiteFiles({ origin, ...settings }: ProxySite): ReadonlyMap<string, string> {
   const url = requireOrigin(origin)
   // An origin reached over HTTPS assumes that all visitors use HTTPS, so its cookies would not reach HTTP visitors.
-  const file = { httpsOnly: url.startsWith('https:'), origins: { [url]: settings }, cache: [], access: [] }
+  const file = {
+    httpsOnly: url.startsWith('https:') || undefined,
+    origins: { [url]: settings },
+    cache: [],
+    access: [],
+  }
   const json = `${JSON.stringify(file, null, 2)}\n`
   const { errors } = parseProxyFile(json)
   if (errors.length > 0)

@@ -3,7 +3,7 @@
 import type { CID } from 'multiformats/cid'
 import { fileLimits } from '../../base/io/file.ts'
 import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
-import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import {
   ignoresRules,
   missingFeature,
@@ -30,6 +30,15 @@ export async function checkReleases(
         'The version has an origin or protected files, so it would be closed there. The site is unchanged.',
       override: '--allow-earlier-edges',
     })
+  if (!allowsEarlierEdges && missingFeature(reports, 'https-redirect')) {
+    const bytes = await readSiteFile(blocks.get, root, proxyFileName, proxyFileBytesMax)
+    if (bytes && parseProxyFile(new TextDecoder().decode(bytes)).settings?.allowHttp !== undefined)
+      requireFeature(reports, 'https-redirect', {
+        code: 'publish/unsupported',
+        meaning: 'The site would be closed there. It is unchanged.',
+        override: '--allow-earlier-edges',
+      })
+  }
   const outdated = outdatedEdges(reports)
   if (outdated === undefined) return
   // On an open network, one operator must not stop all publications. Only access rules would be at risk there.

@@ -21,7 +21,10 @@ export interface Protection {
 export function protectionOfFile(text = '{}'): Protection {
   const { settings } = parseProxyFile(text)
   if (settings === undefined) return { rules: [{ action: 'block' }], httpsOnly: false }
-  return { rules: settings.access.flatMap(rule => [...siteRulesOf(rule)]), httpsOnly: settings.httpsOnly }
+  return {
+    rules: settings.access.flatMap(rule => [...siteRulesOf(rule)]),
+    httpsOnly: settings.httpsOnly === true,
+  }
 }
 
 function* siteRulesOf({

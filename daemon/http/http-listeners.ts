@@ -68,7 +68,7 @@ export class HttpListeners {
 }
 
 /** Fault config/invalid. */
-function trustedProxiesOf(settings: Settings): IpNetwork[] {
+export function trustedProxiesOf(settings: Settings): IpNetwork[] {
   const texts = settings['http.trustedProxies'].split(',').filter(text => text !== '')
   if (texts.length === 0 && settings['http.proxyProtocol'] === 'on')
     throw new Fault(

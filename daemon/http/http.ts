@@ -27,6 +27,7 @@ import { edgeSetup } from '../workers/worker-setup.ts'
 import { apiRoutes } from './api-routes.ts'
 import { serveApiOverChannel } from './channel-api.ts'
 import type { HttpSources } from './http-sources.ts'
+import { httpsRedirectOf } from './https-redirect.ts'
 import { openPorts } from './open-ports.ts'
 import { openOrigins } from './origins.ts'
 import { openSavedCache } from './saved-cache.ts'
@@ -87,6 +88,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     countryOf: sources.traffic.countryOfClient.awaited,
     httpsPort: publicPorts(settings).httpsPort,
     hasCertificate: async host => (await certificates?.find(host)) !== undefined,
+    httpsRedirect: httpsRedirectOf(settings, host => certificates?.isTrusted(host) ?? false),
     hasPlainDomains: settings['certificates.authority'] === 'local',
     functions: services.functions,
     findTunnelled(host, client) {

@@ -12,6 +12,7 @@ import { openWorkerFunctions } from '../../services/functions/io/worker-function
 import { openWorkerApplications } from '../../services/hosting/io/worker-applications.ts'
 import { openWorkerLog } from '../../services/request-log/io/worker-log.ts'
 import { openThreadCountries } from '../../services/usage/io/country-database.ts'
+import { httpsRedirectOf } from '../http/https-redirect.ts'
 import { accessRates } from './access-rates.ts'
 import { HostTable } from './host-table.ts'
 import { tenuresOfHosts } from './host-tenures.ts'
@@ -103,6 +104,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     challenges,
     meter,
     httpsPort: publicPorts(settings).httpsPort,
+    httpsRedirect: httpsRedirectOf(settings, decisions.hasTrustedCertificate),
     hasPlainDomains: settings['certificates.authority'] === 'local',
     hasCertificate,
     hstsS: settings['site.hstsS'],

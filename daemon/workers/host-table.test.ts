@@ -103,6 +103,7 @@ test('a version comes with the live one and ends when revoked; a link is checked
     isIsolated: () => false,
     isServed: () => true,
     hasCertificate: () => true,
+    hasTrustedCertificate: () => true,
     challenges: async () => undefined,
   })
   const { findVersion, accessTo } = await openDecisions(link, table)

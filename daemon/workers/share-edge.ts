@@ -63,6 +63,7 @@ export function shareSites(
     ...sites,
     isServed: root => subdomains?.isServed(root) === true,
     accessTo: (hostLabel, tokens, request) => privacy.accessTo(hostLabel, tokens, request),
+    hasTrustedCertificate: host => certificates?.isTrusted(host) ?? false,
     hasCertificate: async host => (await certificates?.find(host)) !== undefined,
     challenges: async (host, token) => certificates?.challengeText(host, token),
   })

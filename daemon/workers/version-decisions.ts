@@ -21,6 +21,7 @@ export interface Decisions
   readonly accessTo: Privacy['accessTo']
   readonly challenges: AcmeChallenges
   readonly hasCertificate: HasCertificate
+  readonly hasTrustedCertificate: HasCertificate
 }
 
 type Kind = keyof Decisions
@@ -31,6 +32,7 @@ const decide = topic<readonly [Kind, ...unknown[]], unknown>('versions.decide')
 const sharedEpoch = topic<undefined, Epoch>('versions.epoch')
 
 const leaseMs = 2000
+const lastingRefusals: readonly Kind[] = ['isIsolated', 'hasTrustedCertificate']
 const refusals: readonly unknown[] = [undefined, false, 'unknown', 'withheld']
 
 /** Returns the function that revokes all decisions. */
@@ -57,7 +59,10 @@ export async function openDecisions(link: Link, hosts: HostTable): Promise<Decis
       const question: readonly [Kind, ...unknown[]] = JSON.parse(key)
       const value = await link.call(decide, question)
       // The main thread looks for a missing version at other edges, and may have it a moment later.
-      return { value, validMs: question[0] !== 'isIsolated' && refusals.includes(value) ? 0 : leaseMs }
+      return {
+        value,
+        validMs: !lastingRefusals.includes(question[0]) && refusals.includes(value) ? 0 : leaseMs,
+      }
     },
   })
   const leased = <One extends Kind>(...question: Question<One>) =>
@@ -84,6 +89,7 @@ export async function openDecisions(link: Link, hosts: HostTable): Promise<Decis
         : access
     },
     hasCertificate: host => leased('hasCertificate', host),
+    hasTrustedCertificate: host => leased('hasTrustedCertificate', host),
     challenges: (host, token) => ask('challenges', host, token),
   }
 }

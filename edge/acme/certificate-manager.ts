@@ -149,6 +149,14 @@ export class CertificateManager implements Certificates {
     )
   }
 
+  /** Whether a handshake would get a certificate at once. Orders nothing. */
+  holds(host: string): boolean {
+    const wildcard = wildcardFor(host)
+    const { isServed } = this.#options
+    const takesWildcard = isServed(wildcard) || !isServed(host)
+    return this.#held(host) !== undefined || (takesWildcard && this.#held(wildcard) !== undefined)
+  }
+
   /** Returns the certificate that was ordered for `host`. Waits at most `waitMs` for the first one. */
   findExact(host: string, waitMs: number): Certificate | undefined | Promise<Certificate | undefined> {
     const held = this.#held(host)

@@ -30,9 +30,10 @@ export const fieldKindOf = memoized((name): 'cookie' | 'secret' | 'custom' | 'pl
 
 /** Whether the request may identify its user. `varied` are the fields that are part of the cache key. */
 export function hasCredentials(fields: readonly Field[], varied: readonly string[] = []): boolean {
-  for (const [name] of fields) {
+  for (const [name, value] of fields) {
     const kind = fieldKindOf(name)
-    if (kind === 'plain' || (kind === 'custom' && varied.includes(name.toLowerCase()))) continue
+    if (kind === 'plain' || value === '' || (kind === 'custom' && varied.includes(name.toLowerCase())))
+      continue
     return !fieldValue(fields, variantField)?.startsWith(anonymousMark)
   }
   return false

@@ -3,6 +3,7 @@
 // A page of another site can make a browser exceed a limit. So a limit with a ban counts such requests separately, and
 // their ban is partial: it refuses only such requests. A scraper that imitates them gains one more budget.
 
+import { crc32 } from 'node:zlib'
 import type { TableMemory } from '../../base/io/threads/row-table.ts'
 import { isInNetworks, networkOf, parseIpNetwork } from '../../base/ip-address.ts'
 import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
@@ -34,6 +35,11 @@ export function allocateLimits(): LimitMemory {
 
 /** Wrong passwords allowed per client and site. */
 const wrongPasswords = { count: 20, periodS: 60 }
+
+/** Below the ten redirects that Go's client follows. */
+const repeatedRedirects = { count: 6, periodS: 10 }
+/** URLs share this many counters, so that one client cannot fill the table. */
+const redirectCounters = 64
 
 export class ClientLimits {
   readonly memory: LimitMemory
@@ -79,6 +85,12 @@ export class ClientLimits {
     if (!isRight()) return false
     this.#rates.refund(keyOfVisitor(context, 'password', wrongPasswords), wrongPasswords)
     return true
+  }
+
+  /** Returns false if the client is redirected from this URL so often that it may be in a loop. */
+  countRedirect(context: RequestContext): boolean {
+    const counter = crc32(required(context, 'target').text) % redirectCounters
+    return this.#take(context, `redirect ${counter}`, repeatedRedirects)
   }
 
   /** Returns the bans in force that the rules with these ids have imposed. */

@@ -27,9 +27,13 @@ export function withoutSharing({ representation: _, ...response }: IngressRespon
   return { ...response, fields: [...others, ['Cache-Control', ['private', ...kept].join(', ')]] }
 }
 
-export function toHttps(context: RequestContext, port: number): IngressResponse {
+export function toHttps(
+  context: RequestContext,
+  port: number,
+  target = required(context, 'target').text,
+): IngressResponse {
   const { host } = required(context, 'authority')
-  const location = `https://${host}${port === 443 ? '' : `:${port}`}${required(context, 'target').text}`
+  const location = `https://${host}${port === 443 ? '' : `:${port}`}${target}`
   return emptyResponse(308, [
     ['Location', location],
     ['Content-Length', '0'],

@@ -270,7 +270,8 @@ const accessRule = v.pipe(
 
 const file = fields({
   $schema: v.optional(v.string()),
-  httpsOnly: v.optional(v.boolean(), false),
+  httpsOnly: v.optional(v.boolean()),
+  allowHttp: v.optional(v.boolean()),
   origins: v.optional(
     v.pipe(
       v.unknown(),
@@ -287,6 +288,11 @@ export type ProxyFile = v.InferOutput<typeof file>
 export type OriginEntry = v.InferOutput<typeof origin>
 export type CacheRule = v.InferOutput<typeof cacheRule>
 export type AccessRule = v.InferOutput<typeof accessRule>
+
+/** Beside `origins`, `"httpsOnly": false` is no choice of the owner: `inxt proxy` used to write it unasked. */
+export function allowsHttp(file: ProxyFile | undefined): boolean {
+  return file?.allowHttp ?? (file?.httpsOnly === false && Object.keys(file.origins).length === 0)
+}
 
 /** `settings` is undefined if there are errors. */
 export function parseProxyFile(text: string): {
@@ -308,7 +314,15 @@ export function parseProxyFile(text: string): {
   }
   if (repeated.length > 0) return { settings: undefined, errors: repeated, notes: [] }
   const result = v.safeParse(file, json, { message: explain })
-  if (result.success) return { settings: result.output, errors: [], notes: [] }
+  if (result.success) {
+    const { httpsOnly, allowHttp } = result.output
+    if (httpsOnly && allowHttp)
+      return fail(['httpsOnly and allowHttp contradict each other: remove one of them'])
+    const what =
+      '"httpsOnly": false does not end the redirect to HTTPS: remove it, or write "allowHttp": true'
+    const isIgnored = httpsOnly === false && allowHttp === undefined && !allowsHttp(result.output)
+    return { settings: result.output, errors: [], notes: isIgnored ? [{ line: 0, what }] : [] }
+  }
   return fail(result.issues.map(issue => `${placeOf(issue)} ${issue.message}`))
 }
 

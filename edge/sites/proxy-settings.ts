@@ -37,7 +37,7 @@ export class ProxySettings {
   }
 
   static closed(error: string): ProxySettings {
-    return new ProxySettings({ httpsOnly: false, origins: {}, cache: [], access: [] }, error)
+    return new ProxySettings({ origins: {}, cache: [], access: [] }, error)
   }
 
   /** The first matching rule applies. */

@@ -83,6 +83,12 @@ export function fetchSite(
   return loadPage({ address, port, host: `${host}:${port}`, path, headers, timeout: 120_000 })
 }
 
+/** Requests a page at port 80, and follows a redirect to HTTPS without judging the certificate. */
+export async function followToHttps(request: PageRequest): Promise<Page> {
+  const page = await loadPage(request)
+  return page.status === 308 ? loadPage({ ...request, scheme: 'https', rejectUnauthorized: false }) : page
+}
+
 export class Browser {
   readonly #context: SecureContext
 

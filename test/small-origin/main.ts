@@ -190,7 +190,10 @@ describe('a small origin', () => {
     }
   })
 
-  test('while the origin hangs, every visitor gets the expired copy', async t => {
+  test('while the origin hangs, every visitor gets the expired copy after the timeout', async t => {
+    // The timeout of the tuned nginx.
+    await devnet[Symbol.asyncDispose]()
+    devnet = await startDevnet({ flags: [...flags, '--set', 'origin.headMs=5000'] })
     t.after(() => void (servers.shop.state = 'up'))
     for (const proxy of ['nginx', 'edge'] as const) {
       servers.shop.state = 'up'

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { delay } from '../../base/io/clock.ts'
 import type { Unpacked } from '../../services/recovery/io/unpack-backup.ts'
 import { until } from '../harness/processes.ts'
-import { lookUp, resolveAt } from '../harness/visitor.ts'
+import { followToHttps, lookUp, resolveAt } from '../harness/visitor.ts'
 import { goLive, newVersion, publish } from './actions.ts'
 import { probe } from './ended-keys.ts'
 import { FollowedZone } from './followed-zone.ts'
@@ -162,7 +162,12 @@ async function publishAgain(soak: Soak, name: string, root: string, backup: Back
   const site = soak.team.sites.find(one => one.name === name)
   if (site?.versions.at(-1)?.root !== root || backup.versions.get(site)?.some(one => one.root === root))
     throw new Violation(35, `the restore lacks ${root} of ${name}, which is not live or was in the backup`)
-  const { status } = await soak.browser.load(soak.network.sequencer.address, hostOf(site), '/', 'http')
+  const { status } = await followToHttps({
+    address: soak.network.sequencer.address,
+    host: hostOf(site),
+    path: '/',
+    timeout: 30_000,
+  })
   if (status === 200) throw new Violation(35, `${name} is served, although its files are missing`)
   const [version, folder] = newVersion(soak, site)
   const words = `publish ${folder} ${name} --make-public`

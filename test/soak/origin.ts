@@ -20,7 +20,9 @@ export class Origin {
   #answer({ url = '', method, headers }: IncomingMessage, response: ServerResponse): void {
     const cacheable = { 'cache-control': 'max-age=31536000' }
     const [folder, file] = [url.split('/').at(-2)!, this.files.get(url)]
-    if (!url.startsWith('/files/'))
+    if (url === '/account')
+      response.writeHead(200, cacheable).end(headers.cookie ?? headers['x-api-key'] ?? 'nobody')
+    else if (!url.startsWith('/files/'))
       response.setHeaders(new Headers(cacheable)).end(this.pages.get(headers.host ?? ''))
     else if (file === undefined) response.writeHead(503).end()
     else if (method === 'POST') response.writeHead(204).end()

@@ -22,7 +22,7 @@ export const soakRules: RuleTexts = {
   16: 'A change that breaks a page fails and names the cause, while every edge serves what it did before.',
   17: 'The state of each origin and checked record is true. A failure and its end each send one message.',
   18: 'The statistics of a zone count the latest queries, and never more than were sent.',
-  19: 'After a power cut, edges serve their saved responses, but no purged, invalidated or cut one.',
+  19: 'After a power cut, edges serve their saved responses, but no purged, cut or personal one.',
   20: 'A partner has the confirmed records and public static versions, and stands in only for a dead owner.',
   21: 'Only visitors send an origin one-time links and actions behind GET, each once unless its shield fails.',
   22: 'An edge that has passed on 301, 403, 404 or 410 for a document never serves its old copy again.',

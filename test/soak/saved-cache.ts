@@ -49,6 +49,7 @@ class CachedFiles {
     // Otherwise the power cut would remove the files that the purges must remove.
     for (const edge of edges) await flushFileSystem(edge.mountPoint)
     await this.#save(unflushed)
+    for (const edge of edges) await this.#requireOwnPages(edge)
     const stalled = this.#add('stalled')
     for (const edge of edges)
       for (const path of stalled) (await openPage(this.#request(edge, path))).on('error', () => {}).resume()
@@ -92,7 +93,9 @@ class CachedFiles {
   }
 
   #request({ address }: Host, path: string) {
-    return { address, host: hostOf(this.#site), path, signal: AbortSignal.timeout(2 * savingMs) }
+    // The certificate is the subject of other rules.
+    const secure = { scheme: 'https', rejectUnauthorized: false } as const
+    return { ...secure, address, host: hostOf(this.#site), path, signal: AbortSignal.timeout(2 * savingMs) }
   }
 
   async #isServed(edge: Host, path: string): Promise<boolean> {
@@ -100,6 +103,16 @@ class CachedFiles {
     if (page.status >= 500) return false
     if (page.status === 200 && page.body.equals(bodyOf(path))) return true
     throw new Violation(rule, `${edge} serves ${page.body.length} wrong bytes for ${path}: ${pageText(page)}`)
+  }
+
+  /** The origin gives each user's page a lifetime, as it does with all responses. */
+  async #requireOwnPages(edge: Host): Promise<void> {
+    for (const headers of [{ cookie: 'ann' }, { cookie: 'bob' }, {}, { 'x-api-key': 'cem' }, {}]) {
+      const { status, body } = await loadPage({ ...this.#request(edge, '/account'), headers })
+      const [user = 'nobody'] = Object.values(headers)
+      if (status === 200 && `${body}` !== user)
+        throw new Violation(rule, `${edge} gives the page of ${body} to ${user}`)
+    }
   }
 
   /** Resolves when every edge has written a record for each path. */

@@ -14,7 +14,8 @@ export interface OriginFields {
 }
 
 interface Rules {
-  httpsOnly?: boolean
+  httpsOnly?: boolean | undefined
+  allowHttp?: boolean | undefined
   origins?: Record<string, Record<string, unknown>>
   cache?: readonly Readonly<Record<string, unknown>>[]
 }
@@ -48,7 +49,7 @@ export function readFields(text: string, origin: string): OriginFields {
     concurrency: `${concurrency}`,
     http2: http2 === true,
     shield: Boolean(shield),
-    httpsOnly: rules.httpsOnly === true,
+    httpsOnly: rules.allowHttp !== true,
   }
 }
 
@@ -73,7 +74,8 @@ export function withFields(text: string, origin: string, fields: OriginFields): 
   const entry = { ...rules.origins?.[key] }
   for (const name of changed) {
     const value = name === 'fallbacks' && fields[name] ? fields[name].split(/[\s,]+/) : fields[name]
-    if (name === 'httpsOnly') rules.httpsOnly = fields.httpsOnly
+    if (name === 'httpsOnly')
+      Object.assign(rules, { httpsOnly: undefined, allowHttp: !fields.httpsOnly || undefined })
     else if (name === 'healthPath') Object.assign(entry, checkEntry(fields.healthPath))
     else if (name === 'concurrency') entry[name] = numberEntry(fields.concurrency)
     else entry[name] = value || undefined

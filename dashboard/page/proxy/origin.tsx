@@ -19,7 +19,7 @@ type EditProps = OriginSettings & RulesFile
 
 const linesOf = (text = ''): string[] =>
   text
-    .split('\n')
+    .split(/\n|,\s+/)
     .map(line => line.trim())
     .filter(Boolean)
 
@@ -106,7 +106,7 @@ function OriginFacts({ origin, rules }: { readonly origin: string; readonly rule
         ['Concurrent requests', concurrency ? `Up to ${concurrency} from each edge` : 'Automatic'],
         ['Protocol', http2 ? 'HTTP/2' : 'HTTP/1.1'],
         ['Shield', shield ? 'One edge fetches for all others' : 'Off'],
-        ['Visitors', httpsOnly ? 'HTTPS only' : 'HTTP and HTTPS'],
+        ['Visitors', httpsOnly ? 'Redirected to HTTPS' : 'HTTP and HTTPS'],
       ]}
     />
   )

@@ -146,6 +146,7 @@ function openLocal(
       })
       return authority?.find(name)
     },
+    isTrusted: () => false,
     challengeText: async () => undefined,
     pendingChallenges: async () => [],
     async sealedFor(host) {
@@ -160,6 +161,8 @@ function openLocal(
 }
 
 export interface CertificatePart extends Certificates {
+  /** Whether this edge has a certificate of an ACME authority for the host. Orders nothing. */
+  isTrusted(host: string): boolean
   /** Returns the text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
   challengeText(host: string, token: string): Promise<string | undefined>
   /** Returns the key authorizations of this network's orders for a host. */
@@ -287,6 +290,7 @@ async function openAuthority(
       isZoneLoading,
       () => settings['certificates.handshakeWaitMs'],
     ),
+    isTrusted: host => manager.holds(host),
     challenge: name => manager.challenge(name),
     challengeText: awaitChallenge(async (host, token) =>
       isServed(host) ? issuer.httpChallenge(host, token) : undefined,
