@@ -35,6 +35,7 @@ export type Title =
   | 'INXT test of a sign-in service'
   | 'INXT lift bans'
   | 'INXT trial'
+  | 'INXT trusted edges'
   | 'INXT upload'
   | 'INXT use of keys'
   | 'INXT history'
@@ -60,6 +61,7 @@ export const skewsMsMax = {
   'request of a peer over HTTP': 300_000,
   'change of a rule': 600_000,
   'hand-over of data': 600_000,
+  'list of trusted edges': 600_000,
   'settings for a new edge': 600_000,
 } as const
 

@@ -31,7 +31,7 @@ import type { ContentPart } from '../services/content/content-part.ts'
 import { providerOf } from '../services/content/find-providers.ts'
 import type { ServiceContext } from '../services/edge-context.ts'
 import type { EdgeEvents } from '../services/edge-events.ts'
-import type { BaseHost, Host, HostedSites, Peers, RegisteredSites } from '../services/host.ts'
+import type { BaseHost, Host, HostedSites, Peer, Peers, RegisteredSites } from '../services/host.ts'
 import { measureMemory } from '../services/io/free-memory.ts'
 import type { Network } from '../services/live-network.ts'
 import type { Health } from '../services/monitoring/io/health.ts'
@@ -42,6 +42,7 @@ import type { Admission } from '../services/selection/admitted-edges.ts'
 import type { EdgeSelector } from '../services/selection/select-edges.ts'
 import { SiteLogs } from '../services/site-logs.ts'
 import type { Activity } from '../services/team/activity.ts'
+import type { EdgeKeys, SiteTrust } from '../services/trust/site-trust.ts'
 import { hostedContent } from './content/hosted-content.ts'
 
 export interface BaseParts {
@@ -72,7 +73,9 @@ export interface HostParts
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
   readonly ownerZones: SiteAdmissionSources['zones']
-  readonly admission: Pick<Admission, 'admittedTo' | 'policies'>
+  readonly admission: Pick<Admission, 'admittedTo' | 'policies' | 'isRestricted'>
+  /** Undefined in a private network. */
+  readonly trust: SiteTrust | undefined
 }
 
 export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseHost {
@@ -147,11 +150,19 @@ function registeredSites(network: Network, chain: ChainPart): RegisteredSites {
 }
 
 function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSites {
-  const { events, network, content, zones } = parts
+  const { events, network, content, zones, trust } = parts
   const suffix = settings['edge.suffix']
   const isRegistered = (label: string): boolean => network.name(label) !== undefined
-  const admit = createSiteAdmission({ suffix, isRegistered, zones: parts.ownerZones })
+  const admitByZone = createSiteAdmission({ suffix, isRegistered, zones: parts.ownerZones })
+  const among = (edges: readonly Peer[], keys: EdgeKeys | undefined): readonly Peer[] =>
+    keys === undefined ? edges : edges.filter(({ peerKey }) => keys.has(peerKey))
+  const admit = (label: string, edges: readonly Peer[]) =>
+    admitByZone(label, among(edges, trust?.keysOf(label)))
   const edgesOf = (label: string) => admit(label, network.liveEdges())
+  const inPolicy = (label: string, edges: readonly Peer[]): readonly Peer[] => {
+    const admitted = parts.admission.admittedTo(label)
+    return admitted === undefined ? edges : edges.filter(edge => admitted.includes(edge))
+  }
   return {
     ...sites,
     labelOf: parts.labelOf,
@@ -159,20 +170,22 @@ function hostedSites({ settings, sites }: BaseHost, parts: HostParts): HostedSit
     isIsolated: parts.isIsolated,
     edgesOf,
     registeredEdgesOf: label => admit(label, network.registered()),
-    trustedEdgesOf(label) {
-      const admitted = parts.admission.admittedTo(label)
-      return edgesOf(label).filter(edge => admitted?.includes(edge) ?? true)
-    },
-    restrictsEdges: label => parts.admission.admittedTo(label) !== undefined,
+    trustedEdgesOf: label => inPolicy(label, edgesOf(label)),
+    servingEdgesOf: label => inPolicy(label, admitByZone(label, network.liveEdges())),
+    restrictsEdges: parts.admission.isRestricted,
     getBlock: (cid, root, signal) => content.blocks.get(cid, { root, ...(signal && { signal }) }),
     logs: new SiteLogs(),
     onZoneReplaced(action) {
       events.on('zone', (label, before) => {
         const wasAdmitted = before && admittedByZone(before, `${label}.${suffix}`)
+        const trusted = among(network.liveEdges(), trust?.keysOf(label))
         action(
           label,
-          network.liveEdges().filter(edge => wasAdmitted?.(edge) ?? true),
+          trusted.filter(edge => wasAdmitted?.(edge) ?? true),
         )
+      })
+      trust?.onChange((labels, before) => {
+        for (const label of labels) action(label, admitByZone(label, among(network.liveEdges(), before)))
       })
     },
     onPolicyReplaced: action => parts.admission.policies.onRead((_, isReplaced) => isReplaced && action()),

@@ -22,14 +22,21 @@ import { openRequestLog } from '../services/request-log/request-log.ts'
 import { banRoutes } from '../services/rules/ban-routes.ts'
 import { type AddRule, ruleRoutes } from '../services/rules/rule-routes.ts'
 import type { RuleStore } from '../services/rules/rules.ts'
+import type { SiteTrust } from '../services/trust/site-trust.ts'
+import { trustRoutes } from '../services/trust/trust-routes.ts'
 
 /** Services that take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
-type EarlyServices = Readonly<{ payments: Service; discovery: DiscoveryService; domains: Service }>
+type EarlyServices = Readonly<{
+  payments: Service
+  discovery: DiscoveryService
+  domains: Service
+  trust: SiteTrust | undefined
+}>
 
 /** Opens the other services, and combines what all add to the edge. */
 export async function openServices(
   host: Host,
-  { payments, discovery, domains }: EarlyServices,
+  { payments, discovery, domains, trust }: EarlyServices,
   rules: RuleStore,
   checks: HealthChecks,
   addRule: AddRule | undefined,
@@ -43,6 +50,7 @@ export async function openServices(
     payments,
     discovery,
     domains,
+    trust: trust ? { routes: trustRoutes(host, trust) } : {},
     keyValue,
     tunnelOrigins: openTunnelOrigins(host, discovery.carriers),
     functions: await openFunctions(host, keyValue, proxy.proxy?.shieldOf),

@@ -236,19 +236,21 @@ export interface HostedSites extends RegisteredSites {
   isUnpaid(label: string): boolean
   /** Whether a preview comes from an account that could not make it live. */
   isIsolated(label: string, root: string): boolean
-  /** Returns the live edges that the owner's zone admits. There are none while that zone or the owner is unknown. */
+  /** Returns the live edges that the site trusts, and its zone admits. None while that zone or the owner is unknown. */
   edgesOf(label: string): readonly Peer[]
   /** Works like `edgesOf`, but includes the edges that are not alive, so all edges agree on the result. */
   registeredEdgesOf(label: string): readonly Peer[]
   /** Returns the edges that may hold the secrets of a site: those of `edgesOf` that also meet its `_edges` file. */
   trustedEdgesOf(label: string): readonly Peer[]
+  /** Works like `trustedEdgesOf`, but includes the other edges if they may serve the site, as for public files. */
+  servingEdgesOf(label: string): readonly Peer[]
   /** Whether an `_edges` file, or an edge's withdrawal from the site, limits `trustedEdgesOf`. */
   restrictsEdges(label: string): boolean
   /** Fetches a block of the version `root`, from other edges if necessary. Faults: content/*, net/unreachable. */
   getBlock(cid: CID, root: CID, signal?: AbortSignal): Promise<Uint8Array>
   /** Holds the output of functions and applications by tenure, for `inxt logs`. */
   readonly logs: SiteLogs
-  /** Calls `action` when the owner's zone was replaced, with the live edges that the former zone admitted. */
+  /** Calls `action` when a site's zone or list of trusted edges was replaced, with the former result of `edgesOf`. */
   onZoneReplaced(action: (label: string, formerEdges: readonly Peer[]) => void): void
   /** Calls `action` when a new version has or drops an `_edges` file, which may change `trustedEdgesOf`. */
   onPolicyReplaced(action: () => void): void

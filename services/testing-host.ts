@@ -164,6 +164,7 @@ export class TestNetwork {
         isIsolated: () => false,
         edgesOf: members,
         trustedEdgesOf: members,
+        servingEdgesOf: members,
         logs: new SiteLogs(),
         onZoneReplaced() {},
         onPolicyReplaced() {},

@@ -7,6 +7,7 @@ export const features = {
   'home-edge': { release: '0.9.0', phrase: 'home edges' },
   'private-rules': { release: '0.10.0', phrase: 'encrypted rule files' },
   'https-redirect': { release: '0.10.0', phrase: 'the field allowHttp of _proxy.json' },
+  'trusted-edges': { release: '0.10.0', phrase: 'lists of trusted edges' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -58,6 +58,7 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   for (const part of [network, domainZones, discovery]) part.onChange(() => thread.changed())
   network.onChain(({ labels }) => thread.changed(labels))
   admission.policies.onRead(label => thread.changed([label]))
+  admission.trusted?.onChange(labels => thread.changed(labels))
   context.onReload(() => thread.reload())
   return {
     listen: () => thread.listen(),

@@ -11,6 +11,7 @@ import type { BaseHost } from '../../services/host.ts'
 import { openPayments, type PaymentPart } from '../../services/payments/payments.ts'
 import { RuleStore } from '../../services/rules/rules.ts'
 import { type Admission, openAdmission } from '../../services/selection/admitted-edges.ts'
+import { SiteTrust } from '../../services/trust/site-trust.ts'
 import { type BaseParts, createBaseHost } from '../create-host.ts'
 import type { CoreParts } from './join-network.ts'
 
@@ -18,6 +19,8 @@ export interface EarlyServices {
   readonly host: BaseHost
   readonly payments: PaymentPart
   readonly siteRules: RuleStore
+  /** Undefined in a private network. */
+  readonly trust: SiteTrust | undefined
   readonly admission: Admission
   /** Whether the visitors of a site are refused because its owner has not paid. */
   readonly isUnpaid: (label: string) => boolean
@@ -49,10 +52,17 @@ export async function openEarlyServices(context: ServiceContext, core: Needs): P
   payments.onChange(withdraw)
   core.events.on('chain', withdraw)
   withdraw()
-  const admission = openAdmission(context, core, payments.prices)
+  const trust = host.isPrivateNetwork ? undefined : await SiteTrust.open(host)
+  // The zones and name servers of domains follow.
+  trust?.onChange(core.network.changed)
+  const admission = openAdmission(context, core, payments.prices, trust)
   const siteRules = await RuleStore.open(host)
+  const hasPassword = (label: string): boolean =>
+    siteRules.inForce(label).some(({ rule }) => rule.action === 'password')
+  const passwordsChanged = admission.trusted?.addNeed(hasPassword)
+  siteRules.onChange((labels = []) => passwordsChanged?.(() => labels))
   const checks = await HealthChecks.open(host)
   core.targets.readFrom(() => checks.list())
   const discovery = await openDiscovery(host, isUnpaid, checks)
-  return { host, payments, siteRules, admission, isUnpaid, checks, discovery }
+  return { host, payments, siteRules, trust, admission, isUnpaid, checks, discovery }
 }

@@ -1,5 +1,6 @@
 // The hosts that an edge answers for: names, domains, their zones and their certificates, and who may see them.
 
+import { onFirstUse } from '../../base/memoize.ts'
 import { serverHost } from '../../base/text/server-host.ts'
 import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
@@ -18,6 +19,7 @@ import type { Partners } from '../../services/partners/partners.ts'
 import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'
 import { openPreviews, type Previews } from '../../services/publish/io/previews.ts'
 import { type CidSubdomains, createCidSubdomains } from '../../services/publish/roots-with-subdomain.ts'
+import type { TrustedPolicies } from '../../services/selection/trusted-policies.ts'
 import { openKeptVersions, type VersionsPart } from '../content/open-kept-versions.ts'
 import { createNames } from '../dns/site-names.ts'
 import type { BackupCommand } from '../partners/partners.ts'
@@ -57,7 +59,8 @@ export async function openNaming(
     admission,
     siteRules,
     checks,
-  }: Pick<EarlyServices, 'host' | 'discovery' | 'admission' | 'siteRules' | 'checks'>,
+    trust,
+  }: Pick<EarlyServices, 'host' | 'trust' | 'discovery' | 'admission' | 'siteRules' | 'checks'>,
   backUp: BackupCommand | undefined,
 ): Promise<NamingParts> {
   const { events, chain, network, content, access } = core
@@ -74,13 +77,15 @@ export async function openNaming(
     hasStartPage: suffix.includes('.'),
   })
   const sockets = openDomainSockets(context.settings)
-  const domains: Domains = await openDomains(host, names, sockets)
+  const domains: Domains = await openDomains(host, names, sockets, trust)
+  if (admission.trusted !== undefined) requireTrustForDomains(admission.trusted, domains)
   const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
   const domainZones = await DomainZones.open({
     host,
     names,
     domains,
     published: ownerZones,
+    trusted: admission.trusted,
     sockets,
     checks,
     keys: {
@@ -131,6 +136,12 @@ export async function openNaming(
     subdomains,
     zones,
     isPending,
+    trustedKeysOf(name) {
+      const label = domains.labelOf(name)
+      if (label !== undefined) return trust?.keysOf(label)
+      const site = labelBelow(suffix, name)
+      return site === undefined ? undefined : admission.trusted?.keysOf(site)
+    },
     switchedHosts: proposal => domainZones.switchedHosts(proposal),
     isZoneLoading: name => !domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined,
   })
@@ -160,4 +171,15 @@ export async function openNaming(
     certificates,
     partners,
   }
+}
+
+/** Only trusted edges have the TLS keys of a domain, so only they serve its sites. */
+function requireTrustForDomains(policies: TrustedPolicies, domains: Domains): void {
+  let hosts = onFirstUse(domains.hostsBySite)
+  const changed = policies.addNeed(label => hosts().has(label))
+  domains.onLabelsChange(() => {
+    const before = hosts
+    hosts = onFirstUse(domains.hostsBySite)
+    changed(() => [...before().keys(), ...hosts().keys()].filter(label => label !== undefined))
+  })
 }

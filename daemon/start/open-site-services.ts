@@ -37,12 +37,13 @@ export async function openSiteServices(
   { core, early, naming, countryOfClient }: Needs,
 ): Promise<SiteServices> {
   const { events, network, content, access } = core
-  const { payments, discovery, admission } = early
+  const { payments, discovery, admission, trust } = early
   const origins = createOriginRules(context, {
     suffix: context.settings['edge.suffix'],
     isOurs: address => network.liveEdges().some(edge => edge.address === address || edge.ipv6 === address),
   })
   const tenures = await followOwners(context, core)
+  if (trust !== undefined) trust.hasDataOf = (label, owner) => tenures.mayUseDataOf(label, owner)
   const host = createHost(early.host, {
     events,
     network,
@@ -58,13 +59,14 @@ export async function openSiteServices(
     isIsolated: (label, root) => naming.otherVersions.kept.isIsolated(label, root),
     siteRules: early.siteRules,
     admission,
+    trust,
     origins,
     tenures,
     countryOfClient,
   })
   const services = await openServices(
     host,
-    { payments, discovery, domains: naming.domainZones },
+    { payments, discovery, domains: naming.domainZones, trust },
     early.siteRules,
     early.checks,
     naming.partners?.owning.addRule.bind(naming.partners.owning),

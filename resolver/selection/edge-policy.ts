@@ -19,6 +19,8 @@ export interface EdgePolicy {
   readonly prefer: ReadonlySet<string>
   /** An absent price has no limit. */
   readonly priceMax: Prices
+  /** Keys of the edges that the site trusts, if it needs such edges. The file does not have them. */
+  readonly trusted?: ReadonlySet<string>
 }
 
 /** Throws Fault `config/invalid` with a line `_edges:<line>: <error>` for each error. */

@@ -51,6 +51,8 @@ const mirrored = [
   'statements/activity.json',
   // Its loss closes all sites
   'statements/rules.json',
+  'statements/trust.json',
+  'inherited-trust.json',
   'hosting/applications.json',
   'hosting/claims.json',
   'earlier-release.json',

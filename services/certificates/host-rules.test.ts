@@ -38,6 +38,12 @@ const rows: [what: string, changes: Partial<HostRulesOptions>, host: string, adm
   ['there is no wildcard below a site', { isPrivate: true }, `*.blog.${suffix}`, [false, false]],
   ['a site restricts its edges', {}, `bank.${suffix}`, [true, false]],
   ['a site admits all edges', {}, `blog.${suffix}`, [true, true]],
+  [
+    'a site trusts neither edge',
+    { trustedKeysOf: () => new Set(['other']) },
+    `blog.${suffix}`,
+    [false, false],
+  ],
   ['the start page has a certificate', {}, suffix, [true, true]],
   ['a suffix of one label has none', { suffix: 'inxt', isPrivate: true }, '*.inxt', [false, false]],
 ]

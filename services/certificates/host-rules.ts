@@ -22,6 +22,8 @@ export interface HostRulesOptions {
   readonly subdomains: Pick<CidSubdomains, 'isPreviewHost'> | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
+  /** Returns the keys of the edges that the site of a host trusts; undefined if any edge may have its TLS key. */
+  readonly trustedKeysOf?: ((host: string) => ReadonlySet<string> | undefined) | undefined
 }
 
 /** Longer than an order, which goes on after the command has been interrupted. */
@@ -35,7 +37,9 @@ export class HostRules {
 
   constructor(options: HostRulesOptions) {
     this.#options = options
-    this.#isNamedInDns = createEdgeAuthorization(options.zones, host => this.#isOfSuffix(host))
+    const isInZone = createEdgeAuthorization(options.zones, host => this.#isOfSuffix(host))
+    this.#isNamedInDns = (host, edge) =>
+      isInZone(host, edge) && (options.trustedKeysOf?.(host)?.has(edge.peerKey ?? '') ?? true)
   }
 
   /** Allows a certificate for a host that is about to show a site, for a few minutes. */

@@ -131,8 +131,8 @@ export class HostPreparation {
   }
 
   #admits(claimant: Omit<Proposal, 'proposed'>, edge: ListableEdge): boolean {
-    const log = this.#options.domains.logs.get(claimant)
-    return this.#takesPart(claimant, edge.address) && (log.settings.edges === undefined || log.admits(edge))
+    const { logs } = this.#options.domains
+    return this.#takesPart(claimant, edge.address) && logs.mayHaveTlsKeys(logs.get(claimant), edge)
   }
 
   /** Makes this edge expect the hosts, and returns the states of those in `toOrder`. */

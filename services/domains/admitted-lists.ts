@@ -10,6 +10,7 @@ import { nameText } from '../../resolver/wire/name.ts'
 import { type EdgeRecord, edgeRecordsOf } from '../../resolver/zone/edge-records.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { BaseHost, Peers } from '../host.ts'
+import type { TrustedPolicies } from '../selection/trusted-policies.ts'
 import { type AdmittedList, admittedEdgeApi, listsMax } from './api/admitted-edges.ts'
 import { logKey } from './change-logs.ts'
 import type { Domains } from './domains.ts'
@@ -20,6 +21,7 @@ export function admittedListsRoute(
   host: BaseHost,
   domains: Domains,
   published: { zoneOf(label: string): Zone | undefined },
+  trusted?: Pick<TrustedPolicies, 'keysOf' | 'hasList'>,
 ): Routes {
   return serve(admittedEdgeApi.lists, ({ query: { name } }) => {
     if (host.isPrivateNetwork) return { lists: [] }
@@ -37,7 +39,15 @@ export function admittedListsRoute(
       if (!log?.hasZone && file && nameText(file.apex) === `${domain}.`) files.add(file)
     }
     const ofFiles = [...files].flatMap(zone => (zone && listOfFile(zone, host.peers)) ?? [])
-    return { lists: [...logs.flatMap(log => listOfLog(log, host.peers) ?? []), ...ofFiles] }
+    const sites = new Set([name, ...claims.flatMap(({ site }) => labelOf(site) ?? [])])
+    const ofSites = [...sites].flatMap((zone): AdmittedList[] => {
+      const keys = host.sites.ownerOf(zone) && trusted?.keysOf(zone)
+      if (!keys) return []
+      const records = Array.from(keys, key => ({ key }))
+      const site = trusted!.hasList(zone) ? 'signed' : 'inherited'
+      return [{ zone, site, isFile: false, ...stateOf(records, host.peers, false), isOutdated: false }]
+    })
+    return { lists: [...logs.flatMap(log => listOfLog(log, host.peers) ?? []), ...ofFiles, ...ofSites] }
   })
 }
 

@@ -27,12 +27,14 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { createUnavailableZone } from '../../resolver/zone/zone.ts'
 import type { BaseHost, Peer } from '../host.ts'
 import type { AliasTargets } from './alias-targets.ts'
+import type { ChangeLogs } from './change-logs.ts'
 import { type ChildZone, childOfParent } from './child-zones.ts'
 import type { ZoneSecrets } from './zone-secrets.ts'
 
 export interface BuiltZonesOptions {
   readonly host: BaseHost
   readonly names: Names
+  readonly logs: Pick<ChangeLogs, 'admits' | 'admittedBy'>
   readonly secrets: ZoneSecrets
   readonly aliases: AliasTargets
   readonly knowledge: ServerKnowledge
@@ -252,7 +254,7 @@ export class BuiltZones {
     children: readonly ChildZone[],
     before: Built | undefined,
   ): Surroundings {
-    const { host, names, aliases } = this.#options
+    const { host, names, aliases, logs } = this.#options
     if (!needs.has(log)) {
       const sites = log.names.marked('SITE').map(name => log.entriesOf(name, 'SITE')[0]!.data)
       needs.set(log, { sites: [...new Set(sites)], targets: aliasTargets(log) })
@@ -269,7 +271,7 @@ export class BuiltZones {
     })
     const targets = needed.targets.map(host => ({ host, found: aliases.get(host) }))
     const live = host.peers.live()
-    const { edges, secondaries = [] } = log.settings
+    const { secondaries = [] } = log.settings
     const isLookingUp = targets.some(({ found }) => !found.isTried)
     return {
       site,
@@ -280,9 +282,9 @@ export class BuiltZones {
       liveHosts: this.#liveHosts(delegation.hosts),
       lacksDs: delegation.ds && delegation.ds.length === 0,
       children: children.map(child => this.#childOf(log, child)),
-      edges: Array.isArray(edges)
+      edges: logs.admittedBy(log)
         ? fixedEdges(
-            live.filter(edge => log.admits(edge)),
+            live.filter(edge => logs.admits(log, edge)),
             tlsPortOf(live),
           )
         : this.#allEdges(),

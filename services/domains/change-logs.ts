@@ -6,13 +6,14 @@
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { isListed, type ListableEdge } from '../../base/edge-list.ts'
 import { Fault, isFault, unlessFault } from '../../base/fault.ts'
 import type { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { errorCodeOf } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { type Change, idOfSigned, readChangeInSteps } from '../../resolver/changes/change.ts'
+import { admittedList, type Change, idOfSigned, readChangeInSteps } from '../../resolver/changes/change.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyShares } from '../../resolver/changes/compaction.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
@@ -22,6 +23,7 @@ import type { SignedChange } from '../../resolver/changes/signed-change.ts'
 import type { Access, BaseHost } from '../host.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
 import { domainOfLogFile, LogFile, logFilesIn } from './io/log-file.ts'
+import type { AdmittedBy } from './zone-admission.ts'
 import { growthShare, memoryHint, memoryOfLog, noMemoryFor, zoneMemoryMax } from './zone-memory.ts'
 
 export type { Claimant }
@@ -34,6 +36,8 @@ export interface ChangeLogsOptions
   /** Returns how far the claim has come, or undefined if there is none. */
   readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
   readonly rights?: ChangeRights
+  /** Absent in a private network, where the list of the zone decides. */
+  readonly admittedBy?: AdmittedBy | undefined
   readonly access?: Pick<Access, 'confirmRights' | 'noteUse'> | undefined
   /** Memory for all logs. Default: what this machine has. */
   readonly memoryMax?: number
@@ -115,6 +119,21 @@ export class ChangeLogs {
 
   find(claimant: Claimant): ChangeLog | undefined {
     return this.#logs.get(logKey(claimant))
+  }
+
+  /** Returns the edges that get the secrets of a zone; undefined for all, and for a zone without secrets. */
+  admittedBy(log: ChangeLog): readonly string[] | undefined {
+    return log.settings.edges && (this.#options.admittedBy?.(log) ?? admittedList(log.settings))
+  }
+
+  /** Whether the owner trusts an edge with the secrets of a zone. */
+  admits(log: ChangeLog, edge: ListableEdge): boolean {
+    return log.settings.edges !== undefined && this.mayHaveTlsKeys(log, edge)
+  }
+
+  mayHaveTlsKeys(log: ChangeLog, edge: ListableEdge): boolean {
+    const items = this.#options.admittedBy?.(log) ?? admittedList(log.settings)
+    return items === undefined || isListed(items, edge)
   }
 
   all(): ChangeLog[] {

@@ -5,7 +5,6 @@ import { memoize } from '../../base/memoize.ts'
 import { isServerOfSuffix, pairHosts, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
-import { admittedList } from '../../resolver/changes/change.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { BaseHost } from '../host.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
@@ -44,6 +43,11 @@ export class DomainServers {
     logs.onChange(id => {
       if (`${this.#admittedOf(id)}` !== `${this.#admitted?.get(tokenOfLog(id))}`) this.#admitted = undefined
     })
+  }
+
+  /** Call it when a site trusts other edges. */
+  trustChanged(): void {
+    this.#admitted = undefined
   }
 
   isEdge(address: string): boolean {
@@ -93,9 +97,9 @@ export class DomainServers {
   admittedByToken(): ReadonlyMap<string, readonly string[]> {
     if (this.#admitted !== undefined) return this.#admitted
     const admitted = new Map<string, readonly string[]>()
-    for (const { id, settings } of this.#logs.all()) {
-      const listed = admittedList(settings)
-      if (listed !== undefined) admitted.set(tokenOfLog(id), listed)
+    for (const log of this.#logs.all()) {
+      const listed = this.#logs.admittedBy(log)
+      if (listed !== undefined) admitted.set(tokenOfLog(log.id), listed)
     }
     return (this.#admitted = admitted)
   }
@@ -111,7 +115,7 @@ export class DomainServers {
     const log = this.#logs.find({ domain: claim.name, owner: claim.owner })
     if (!log?.settings.signing) return undefined
     const behindPair = this.#ring().pair().flat()
-    if (behindPair.every(edge => log.admits(edge))) return undefined
+    if (behindPair.every(edge => this.#logs.admits(log, edge))) return undefined
     return `is delegated to edges that it does not admit: ${advice}`
   }
 
@@ -120,7 +124,7 @@ export class DomainServers {
   }
 
   #admittedOf(claimant: Claimant): readonly string[] | undefined {
-    return admittedList(this.#logs.find(claimant)?.settings ?? {})
+    return this.#logs.admittedBy(this.#logs.get(claimant))
   }
 }
 

@@ -45,6 +45,8 @@ export interface DomainZonesOptions {
   readonly host: BaseHost
   readonly names: Names
   readonly domains: Domains
+  /** Absent in a private network. */
+  readonly trusted?: Parameters<typeof admittedListsRoute>[3]
   readonly published: Pick<OwnerZones, 'zones' | 'zoneOf' | 'awaits' | 'awaited' | 'onChange'>
   readonly sockets: DomainSockets
   readonly checks: HealthChecks
@@ -102,6 +104,7 @@ export class DomainZones implements Service {
     this.#built = new BuiltZones({
       host,
       names,
+      logs,
       secrets,
       aliases,
       knowledge: {
@@ -140,7 +143,7 @@ export class DomainZones implements Service {
         partnerServers: options.partnerServers,
       }),
       ...domainStateRoutes(domains.stateOf, options.keys),
-      ...admittedListsRoute(host, domains, options.published),
+      ...admittedListsRoute(host, domains, options.published, options.trusted),
       ...unsharedZonesRoute(host, exchange),
       ...this.protocols.routes(),
     }
@@ -249,7 +252,7 @@ export class DomainZones implements Service {
     const isIncomplete = (domain: string): boolean => {
       const built = this.#built.get(domain)
       // An edge that the owner has not admitted never gets the keys.
-      if (built?.lacksKey) return built.log.admits(ownEdge(host))
+      if (built?.lacksKey) return this.#options.domains.logs.admits(built.log, ownEdge(host))
       return built?.isLookingUp || zones.get(parseName(domain))?.isUnavailable === true
     }
     return domains

@@ -37,6 +37,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { BaseHost } from '../host.ts'
+import type { SiteTrust } from '../trust/site-trust.ts'
 import type { DomainState } from './api/domain-states.ts'
 import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
@@ -55,6 +56,7 @@ import type { DomainSockets } from './io/domain-sockets.ts'
 import { readParentZone } from './parent-zone.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
 import { isTestDomain, servesTestDomains } from './test-domains.ts'
+import { admittedOnOpenNetwork } from './zone-admission.ts'
 
 export interface Domains
   extends Omit<
@@ -100,6 +102,7 @@ export async function openDomains(
   host: BaseHost,
   names: Names,
   { lookup }: Pick<DomainSockets, 'lookup'>,
+  trust?: SiteTrust,
 ): Promise<Domains> {
   const { settings, stack, meter, log, registry } = host
   const suffix = settings['edge.suffix']
@@ -122,6 +125,7 @@ export async function openDomains(
       },
       host,
     ),
+    admittedBy: trust && admittedOnOpenNetwork(host, trust),
     standingOf({ domain, owner }) {
       if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'
       return claimsTo(registry.claims(), domain).some(claim => claim.owner === owner) ? 'claimed' : undefined
@@ -129,6 +133,7 @@ export async function openDomains(
   })
   const resolver = new RecordResolver(lookup)
   const servers = new DomainServers(host, logs)
+  trust?.onChange(() => servers.trustChanged())
   const confirmation: Confirmation = {
     suffix,
     isPrivateNetwork: host.isPrivateNetwork,

@@ -61,7 +61,8 @@ export class PrimaryFollower {
       timeoutMs: 30_000,
       answer: async ({ domain }, from) => {
         const caller = options.host.peers.members().find(({ peer }) => peer === from)
-        if (caller === undefined || !options.built.get(domain)?.log.admits(caller))
+        const log = options.built.get(domain)?.log
+        if (caller === undefined || log === undefined || !options.logs.admits(log, caller))
           throw new Fault('access/denied', `${domain} does not admit this edge`)
         await this.#pull(domain)
         return {}
@@ -79,10 +80,12 @@ export class PrimaryFollower {
     for (const domain of this.#states.keys())
       if (!built.get(domain)?.log.settings.primary) this.#states.delete(domain)
     for (const { log } of built.all()) {
-      if (!log.settings.primary || !log.admits(ownEdge(host))) continue
+      if (!log.settings.primary || !this.#options.logs.admits(log, ownEdge(host))) continue
       const state = this.#stateOf(log.id.domain)
       if (state.isRunning || state.dueAt > host.clock.now()) continue
-      const admitted = host.peers.members().flatMap(edge => (log.admits(edge) ? edge.peer : []))
+      const admitted = host.peers
+        .members()
+        .flatMap(edge => (this.#options.logs.admits(log, edge) ? edge.peer : []))
       const candidates = rendezvous(log.id.domain, admitted, candidatesMax)
       const isDuty = state.dueAt === 0 || candidates.includes(host.peers.self)
       state.dueAt = host.clock.now() + refreshMsOf(log)

@@ -61,7 +61,7 @@ export class ZoneSecrets {
         const log = logs.find(asked)
         const caller = host.peers.members().find(({ peer }) => peer === from)
         const wanted = log && secretsOf(log).find(({ id }) => id === asked.id)
-        const secret = wanted && caller && log.admits(caller) ? this.#get(log, wanted) : undefined
+        const secret = wanted && caller && this.#logs.admits(log, caller) ? this.#get(log, wanted) : undefined
         if (secret === undefined)
           throw new Fault('access/denied', `no secret of ${asked.domain} is for this edge`)
         return { secret: Buffer.from(secret).toString('base64') }
@@ -150,7 +150,9 @@ export class ZoneSecrets {
   async #fetch(log: ChangeLog, id: string): Promise<boolean> {
     const { domain, owner } = log.id
     const self = this.#host.peers.self
-    const admitted = this.#host.peers.members().filter(edge => edge.peer !== self && log.admits(edge))
+    const admitted = this.#host.peers
+      .members()
+      .filter(edge => edge.peer !== self && this.#logs.admits(log, edge))
     for (const { peer } of shuffle(this.#host.random, admitted).slice(0, askedMax)) {
       const answer = await this.#ask(peer, { domain, owner, id }).catch(withoutFault)
       const secret = answer && Buffer.from(answer.secret, 'base64')
@@ -162,7 +164,7 @@ export class ZoneSecrets {
   }
 
   #isAdmitted(log: ChangeLog): boolean {
-    return log.admits(ownEdge(this.#host))
+    return this.#logs.admits(log, ownEdge(this.#host))
   }
 
   #get(log: ChangeLog, { id, boxes }: Secret): Uint8Array | undefined {

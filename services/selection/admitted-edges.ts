@@ -4,6 +4,7 @@
 import { LRUCache } from 'lru-cache'
 import { poll } from '../../base/io/poll.ts'
 import { memoizePair } from '../../base/memoize.ts'
+import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import { contentFor } from '../content/content-for.ts'
 import type { ContentPart } from '../content/content-part.ts'
@@ -11,9 +12,10 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { Reputation } from '../reputation/reputation.ts'
-import { createSitePolicies, type SitePolicies } from './edge-policies.ts'
+import { createSitePolicies, type KnownPolicy, type SitePolicies } from './edge-policies.ts'
 import { NamedEdges } from './named-edges.ts'
 import { type EdgePrices, policyFilter } from './policy-filter.ts'
+import { type Trust, TrustedPolicies } from './trusted-policies.ts'
 
 /** Number of sites whose edges are cached. Each list takes 32 KiB with 4,096 edges. */
 const sitesMax = 200
@@ -26,7 +28,13 @@ export interface Admission extends Pick<Reputation, 'standings'>, Pick<Parts, 'c
   readonly admittedTo: AdmittedTo
   readonly named: NamedEdges
   readonly prices: EdgePrices
-  readonly policies: Pick<SitePolicies, 'known' | 'onRead'>
+  readonly policies: Pick<SitePolicies, 'onRead'>
+  /** Returns the policy that was read last, with the site's trusted edges. It reads nothing. */
+  readonly knownPolicy: (label: string) => KnownPolicy | undefined
+  /** Undefined in a private network. */
+  readonly trusted: TrustedPolicies | undefined
+  /** Whether an `_edges` file, or an edge's withdrawal from the site, limits `admittedTo`. */
+  readonly isRestricted: (label: string) => boolean
   /** Begins to read the `_edges` of the site's present version, unless it is known. */
   readonly readPolicy: (label: string) => void
   /** Waits up to a second until the `_edges` of the site's present version is read. */
@@ -40,13 +48,27 @@ interface Parts {
   readonly countries: () => ReadonlyMap<string, string>
 }
 
-export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePrices): Admission {
+export function openAdmission(
+  context: EdgeContext,
+  parts: Parts,
+  prices: EdgePrices,
+  trust: Trust | undefined,
+): Admission {
   const { network, content, countries, reputation } = parts
-  const policies = createSitePolicies(context, contentFor(context, content))
-  const policyOf = (label: string): EdgePolicy | undefined => {
+  const hasInherited = (): boolean => (trust?.inheritedKeys().size ?? 0) > 0
+  const policies = createSitePolicies(context, contentFor(context, content), hasInherited)
+  const trusted = trust && new TrustedPolicies(trust, policies, network.registered)
+  const filePolicyOf = (label: string): EdgePolicy | undefined => {
     const name = network.name(label)
     const root = name && network.rootOf(name)
     return name === undefined || root === undefined ? undefined : policies.policyOf(name.label, root)
+  }
+  /** DNS also asks for the label of a preview or an earlier version, which needs the edges of its site. */
+  const policyOf = (label: string): EdgePolicy | undefined => {
+    if (trusted === undefined) return filePolicyOf(label)
+    if (network.name(label) !== undefined) return trusted.add(label, filePolicyOf(label))
+    const site = splitVersionLabel(label)?.site
+    return site === undefined ? undefined : trusted.add(site, undefined)
   }
   const admittedBy = createAdmission(network.liveEdges, countries, prices)
   const admittedTo: AdmittedTo = label => {
@@ -63,6 +85,13 @@ export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePr
     countries,
     prices,
     policies,
+    knownPolicy(label) {
+      const known = policies.known(label)
+      const policy = trusted?.add(label, known?.policy)
+      return policy === undefined ? known : { root: known?.root ?? '', policy }
+    },
+    trusted,
+    isRestricted: label => filePolicyOf(label) !== undefined || network.withdrawals.concerns(label),
     readPolicy: policyOf,
     named: new NamedEdges({
       ...network,

@@ -2,8 +2,9 @@
 //
 // DNS never waits: until the file of a new version is read, that of the previous one counts, and at first none.
 
+import { buffer } from 'node:stream/consumers'
 import { boundedCache } from '../../base/cache-bound.ts'
-import { isFault } from '../../base/fault.ts'
+import { isFault, unlessFault } from '../../base/fault.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import {
   type EdgePolicy,
@@ -12,6 +13,7 @@ import {
   policyFile,
 } from '../../resolver/selection/edge-policy.ts'
 import type { EdgeContext } from '../edge-context.ts'
+import { isStaticVersion, type VersionFiles } from './static-version.ts'
 
 const sitesMax = 10_000
 /** Queries for unknown sites cannot make the edge fetch more than this at a time. */
@@ -21,6 +23,8 @@ const timeoutMs = 10_000
 export interface KnownPolicy {
   readonly root: string
   readonly policy: EdgePolicy | undefined
+  /** Whether every edge can serve the version, also one that the site does not trust. */
+  readonly isStatic?: boolean
 }
 
 export interface SitePolicies {
@@ -37,29 +41,36 @@ export interface SitePolicies {
 export function createSitePolicies(
   { log }: Pick<EdgeContext, 'log'>,
   content: Pick<Content, 'resolve' | 'read'>,
+  /** Whether it matters if a version is static. */
+  judgesVersions: () => boolean = () => false,
 ): SitePolicies {
   const sites = boundedCache<string, KnownPolicy>(sitesMax)
   const reading = new Set<string>()
   const actions: ((label: string, isReplaced: boolean) => void)[] = []
-  const read = async (root: string): Promise<EdgePolicy | undefined> => {
+  const read = async (root: string): Promise<KnownPolicy> => {
     const signal = AbortSignal.timeout(timeoutMs)
-    const found = await content.resolve(root, policyFile, signal)
-    if (found.kind !== 'file' || found.sizeBytes === 0 || found.sizeBytes > policyBytesMax) return undefined
-    const chunks: Uint8Array[] = []
-    const range = { start: 0, end: found.sizeBytes }
-    for await (const chunk of content.read(root, found.cid, range, signal)) chunks.push(chunk)
-    return parseEdgePolicy(Buffer.concat(chunks).toString('utf8'))
+    const files: VersionFiles = {
+      has: async path => (await content.resolve(root, path, signal)).kind !== 'missing',
+      async read(path, bytesMax) {
+        const found = await content.resolve(root, path, signal)
+        if (found.kind !== 'file' || found.sizeBytes === 0 || found.sizeBytes > bytesMax) return undefined
+        return buffer(content.read(root, found.cid, { start: 0, end: found.sizeBytes }, signal))
+      },
+    }
+    const bytes = await files.read(policyFile, policyBytesMax)
+    // Other tools than `inxt publish` may publish a file with errors.
+    const policy = bytes && unlessFault(() => parseEdgePolicy(bytes.toString('utf8')))
+    return { root, policy, isStatic: judgesVersions() && (await isStaticVersion(files)) }
   }
   const load = async (label: string, root: string): Promise<void> => {
     if (reading.size >= readingMax || reading.has(label)) return
     reading.add(label)
     const before = sites.peek(label)?.policy
     try {
-      sites.set(label, { root, policy: await read(root) })
+      sites.set(label, await read(root))
     } catch (error) {
-      // Other tools than `inxt publish` may publish a file with errors; a missing block is requested again.
-      if (isFault(error, 'config/invalid')) sites.set(label, { root, policy: undefined })
-      else if (!isFault(error)) log.warn({ err: error, label }, 'reading the edges of a site failed')
+      // A missing block is requested again.
+      if (!isFault(error)) log.warn({ err: error, label }, 'reading the edges of a site failed')
     } finally {
       reading.delete(label)
       for (const action of actions) action(label, sites.peek(label)?.policy !== before)

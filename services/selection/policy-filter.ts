@@ -19,7 +19,11 @@ export function policyFilter(
   const countryOf = ({ peer }: LiveEdge) => countries().get(peer)
   const pricesOf = ({ peerKey }: LiveEdge) => prices().get(peerKey)
   function createFilter(): PolicyFilter {
-    return (policy, edges) => admittedEdges(policy, edges, countryOf, pricesOf)
+    return (policy, edges) => {
+      const { trusted } = policy
+      const able = trusted === undefined ? edges : edges.filter(({ peerKey }) => trusted.has(peerKey))
+      return admittedEdges(policy, able, countryOf, pricesOf)
+    }
   }
   return memoizePair(prices, countries, createFilter)
 }

@@ -37,7 +37,7 @@ export function publishedState(settings: Settings, parts: DnsParts): PublishedSt
       // The thread compares the term with the clock, which may be corrected later.
       const name = registry.lookup(label, 0)
       if (name === undefined) return undefined
-      const edgePolicy = admission.policies.known(label)
+      const edgePolicy = admission.knownPolicy(label)
       return { ...siteOfName(settings, network, name), expiresAt: name.expiresAt, edgePolicy }
     },
   }

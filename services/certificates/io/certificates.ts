@@ -34,7 +34,7 @@ import type { SharingOptions } from '../certificate-sharing.ts'
 import type { ChallengeTable } from '../challenge-table.ts'
 import type { SealedCertificate } from '../earlier-releases/certificate-route.ts'
 import { createKeyAuthorization, labelBelow } from '../edge-authorization.ts'
-import { HostRules } from '../host-rules.ts'
+import { HostRules, type HostRulesOptions } from '../host-rules.ts'
 import { openDnsChallenges } from '../open-dns-challenges.ts'
 import { HostPreparation } from '../prepare-hosts.ts'
 import type { PartnerOrders } from './certificate-issuer.ts'
@@ -62,6 +62,7 @@ export interface CertificateSources {
   readonly switchedHosts: (proposal: Proposal) => Promise<readonly SwitchedHost[]>
   /** Whether the owner's zone for a host is not served yet. */
   readonly isPending: (host: string) => boolean
+  readonly trustedKeysOf: HostRulesOptions['trustedKeysOf']
   /** Whether this edge has just started, and may still lack the records of a host's domain. */
   readonly isZoneLoading: (host: string) => boolean
 }
@@ -109,6 +110,7 @@ export async function openCertificates(
         domains,
         subdomains,
         zones,
+        trustedKeysOf: sources.trustedKeysOf,
       })
       return openAuthority(context, network, rules, sources)
     }

@@ -1,4 +1,4 @@
-// The route at which an owner learns what has become of the edges that a zone admits.
+// The route at which an owner learns what has become of the edges that a site trusts or a zone admits.
 
 import * as v from 'valibot'
 import { defineRoutes } from '../../../base/api/route.ts'
@@ -9,6 +9,10 @@ export const listsMax = 64
 const admittedList = v.object({
   zone: v.pipe(v.string(), v.regex(/^[\w./-]{1,253}$/)),
   isFile: about(v.boolean(), 'Whether the owner signs the zone, so that its addresses are fixed.'),
+  site: about(
+    v.optional(v.picklist(['signed', 'inherited'])),
+    'Set for the trusted edges of the site `zone`: from its list, or those of the upgrade if it has none.',
+  ),
   count: about(v.number(), 'The number of admitted edges.'),
   gone: about(
     v.array(

@@ -82,7 +82,7 @@ export class IpfsSources implements Sources {
 
   /** Only edges that the owner trusts with the secrets of the site may choose its version. */
   agreedVersion(label: string, source: string): Promise<string | undefined> {
-    return agreedVersion(this.#nearest(this.#host.sites.trustedEdgesOf(label), votersMax), label, source)
+    return agreedVersion(this.#nearest(this.#host.sites.servingEdgesOf(label), votersMax), label, source)
   }
 
   async #newestPin(name: string, source: string): Promise<CID | undefined> {

@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Fault } from '../../base/fault.ts'
+import { eventually } from '../../base/io/eventually.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
+import type { NameEntry } from '../../registry-contract/names/name-entry.ts'
+import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
+import { admittedOnOpenNetwork } from '../domains/zone-admission.ts'
+import { TrustedPolicies } from '../selection/trusted-policies.ts'
+import { TestNetwork } from '../testing-host.ts'
+import { type TrustList, trustApi, trustText } from './api.ts'
+import { agreedKeys } from './inherited-trust.ts'
+import { SiteTrust } from './site-trust.ts'
+import { trustRoutes } from './trust-routes.ts'
+
+const [ownerKey, buyerKey] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`]
+const accountOf = (key: string): string => signerOfText('', signText(key, ''))!
+const [owner, buyer] = [accountOf(ownerKey), accountOf(buyerKey)]
+
+function setUp() {
+  const network = new TestNetwork()
+  const keyOf = new Map<number, string>()
+  const numbersOf = (keys: Iterable<string> | undefined) =>
+    keys && [...keyOf].flatMap(([number, key]) => (new Set(keys).has(key) ? number : [])).join('')
+  /** Registers an edge whose release has no lists. */
+  const register = (number: number) => {
+    const host = network.start(number)
+    keyOf.set(number, host.peers.registered().find(({ peer }) => peer === host.peers.self)!.peerKey)
+    return host
+  }
+  async function start(number: number) {
+    if (network.isAlive(TestNetwork.peerOf(number))) await network.stop(number)
+    const host = register(number)
+    host.registry.names = () =>
+      Array.from(network.owners, ([label, owner]) => ({ label, owner }) as NameEntry).values()
+    host.access.require = async (key, action, label) => {
+      if (!host.sites.may(key, action, label)) throw new Fault('access/denied', 'no right')
+      return () => true
+    }
+    const trust = await SiteTrust.open(host)
+    const routes = trustRoutes(host, trust)
+    const send = (list: TrustList) =>
+      callRoute(routes, trustApi.replace, { params: { name: 'shop' }, body: JSON.stringify(list) })
+    return { host, trust, send, trusted: () => numbersOf(trust.keysOf('shop')) }
+  }
+  const sign = (numbers: readonly number[], key = ownerKey, at = network.clock.now() + 1): TrustList => {
+    const terms = { owner: accountOf(key), edges: numbers.map(number => keyOf.get(number)!), at }
+    return { ...terms, by: terms.owner, signature: signText(key, trustText('test', 'shop', terms)) }
+  }
+  const until = (isDone: () => boolean) =>
+    eventually('the edges agree', async () => {
+      await network.pass(2000, 250)
+      return isDone()
+    })
+  return { network, register, start, sign, until, numbersOf }
+}
+
+test('a new network trusts nobody until the owner signs, and never an edge that joins later', async () => {
+  const { network, start, sign, until } = setUp()
+  const [first, second] = [await start(1), await start(2)]
+  network.owners.set('shop', owner)
+  assert.deepEqual([first.trusted(), first.trust.describe('shop')], ['', {}])
+  const wide = sign([1, 2])
+  await first.send(wide)
+  assert.equal(second.trusted(), '12')
+  const newcomer = await start(3)
+  await until(() => newcomer.trusted() === '12' && newcomer.trust.inheritedKeys().size === 0)
+  await assert.rejects(newcomer.send(sign([3], buyerKey)), { code: 'access/denied' })
+  await assert.rejects(newcomer.send({ ...sign([1]), edges: sign([3]).edges }), { code: 'access/denied' })
+  const changes: unknown[] = []
+  second.trust.onChange((labels, before) => changes.push([labels, before.size]))
+  await second.send(sign([1]))
+  await assert.rejects(second.send(wide), /somebody else has just chosen/)
+  assert.deepEqual([first.trusted(), second.trusted(), newcomer.trusted()], ['1', '1', '1'])
+  assert.deepEqual(changes, [[['shop'], 2]])
+  assert.equal((await start(1)).trusted(), '1', 'after a restart')
+  assert.deepEqual(network.errors, [])
+})
+
+test('an older site trusts the edges of the first upgrade, at every edge', async () => {
+  const { network, register, start, until, numbersOf } = setUp()
+  network.owners.set('shop', owner)
+  for (const number of [1, 2, 3]) register(number)
+  const first = await start(1)
+  register(4)
+  const [second, newcomer] = [await start(2), await start(5)]
+  await until(() => second.trusted() === '123' && newcomer.trusted() === '123')
+  await network.pass(70_000, 500)
+  const late = [await start(3), await start(4), await start(1)]
+  await until(() => late.every(edge => edge.trusted() === '123'))
+  assert.equal(numbersOf(late[2]!.trust.describe('shop').inherited), '123')
+  network.owners.set('new', owner).set('shop', buyer)
+  assert.deepEqual(
+    [first.trust.describe('new'), first.trust.describe('shop')],
+    [{}, {}],
+    'these owners must choose',
+  )
+})
+
+const agreements: [what: string, answers: string[], asked: number, result: string | undefined][] = [
+  ['an earlier edge knows fewer edges', ['abc'], 3, 'abc'],
+  ['nobody adds an edge', ['abcdx'], 1, 'abcd'],
+  ['one edge cannot take over', ['a'], 3, undefined],
+  ['one edge is outvoted', ['a', 'abc', 'abc'], 3, 'abc'],
+  ['a majority can drop most edges', ['', ''], 3, ''],
+]
+for (const [what, answers, asked, result] of agreements)
+  test(`inherited edges: ${what}`, () => {
+    const lists = answers.map(answer => ({ edges: [...answer] }))
+    const keys = agreedKeys(new Set('abcd'), lists, asked)
+    assert.equal(keys && [...keys].join(''), result)
+  })
+
+test("after a sale, a list stays only with the data, and the seller's domain keeps its own", async () => {
+  const { network, start, sign, numbersOf } = setUp()
+  const [edge] = [await start(1), await start(2)]
+  network.owners.set('shop', owner)
+  await edge.send(sign([1]))
+  network.owners.set('shop', buyer)
+  assert.equal(edge.trusted(), '')
+  edge.trust.hasDataOf = (_, seller) => seller === owner
+  assert.equal(edge.trusted(), '1')
+  await edge.send(sign([2], buyerKey))
+  assert.equal(edge.trusted(), '2')
+
+  const id = { network: 'test', domain: 'example.com', owner }
+  network.claims = [{ name: id.domain, owner, site: '0x01' } as (typeof network.claims)[number]]
+  Object.assign(edge.host.registry, { labelOf: () => 'shop' })
+  const admitted = admittedOnOpenNetwork(edge.host, edge.trust)
+  assert.equal(numbersOf(admitted({ id, settings: { edges: 'all' } })), '1')
+  const both = { edges: ['192.0.2.1', '192.0.2.2'], admitted: sign([1, 2]).edges }
+  assert.equal(numbersOf(admitted({ id, settings: both })), '1')
+})
+
+test('DNS leaves a static site on all edges, and limits one that needs trust', async () => {
+  const { network, register, start, sign, numbersOf } = setUp()
+  network.owners.set('shop', owner)
+  register(2)
+  const { host, trust, send } = await start(1)
+  register(3)
+  let [isStatic, hasDomain] = [false, false]
+  const files = { known: () => ({ root: '', policy: undefined, isStatic }) }
+  const policies = new TrustedPolicies(trust, files, host.peers.registered as never)
+  policies.addNeed(() => hasDomain)
+  const serving = () => numbersOf(policies.add('shop', undefined)?.trusted)
+  assert.equal(serving(), '21')
+  isStatic = true
+  assert.equal(serving(), undefined)
+  hasDomain = true
+  assert.equal(serving(), '21')
+  hasDomain = false
+  await send(sign([3]))
+  assert.equal(serving(), '3')
+  assert.equal(policies.add('shop', undefined), policies.add('shop', undefined))
+})
