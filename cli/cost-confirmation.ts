@@ -128,11 +128,12 @@ export interface ConsentOptions extends Partial<SpendingOptions> {
 
 /** `--yes` does not weaken protection, because build servers pass it with every command. */
 export function askerFor({ json = false, yes, weakenProtection }: ConsentOptions): Ask<ConsentQuestion> {
-  return async ({ text, details = [], weakens }) => {
+  return async ({ text, details = [], weakens, needsPerson }) => {
+    if (needsPerson && !canAsk()) return false
     // The error has the details.
     if (weakens && !weakenProtection && (yes || !canAsk())) return false
     for (const line of details) noticeTerminal({ json }).line(`  ${line}`)
-    return (weakens ? weakenProtection : yes) || (canAsk() && (await askYesOrNo(`  ${text}`)))
+    return (weakens ? weakenProtection : yes && !needsPerson) || (canAsk() && (await askYesOrNo(`  ${text}`)))
   }
 }
 

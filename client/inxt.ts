@@ -188,6 +188,11 @@ export type { RuleConditions, SiteRule } from '../edge/rules/site-rule.ts'
 export type { LiftBansRequest, ListedBan, SiteBans } from './rules/bans.ts'
 export type { AddRuleRequest, ChangedRule, ListedRule, RuleRequest, SiteRules } from './rules/site-rules.ts'
 
+// ## Trusted edges
+
+export const trustedEdges = lazy(() => import('./trust/site-trust.ts'), 'trustedEdges')
+export type { TrustedEdges, TrustedEdgesRequest } from './trust/site-trust.ts'
+
 // ## Members and keys
 
 export const listMembers = lazy(team, 'listMembers')

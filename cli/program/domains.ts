@@ -11,6 +11,7 @@ import {
   onChain,
   repeatable,
   spending,
+  trustOption,
   weakenOption,
   wholeNumber,
   withWallet,
@@ -25,7 +26,7 @@ const rootsOption = [
 ] as const
 const edgesOption = [
   '--edges <addresses>',
-  'edges that get secrets: comma-separated addresses or keys, or all (default: as before; all in a private network)',
+  'edges that get the keys: addresses or keys, or all that the site trusts (default: as before; all if private)',
 ] as const
 const fromOption = [
   '--from <address>',
@@ -114,6 +115,7 @@ export function addDomains(program: Command): void {
         'for a site of `inxt team`: `team` or `wallet` (default: as before, or the team)',
       ).choices(['team', 'wallet']),
     )
+    .option(...trustOption)
     .option('--watch', 'wait until the domain shows the site, and print what is missing', false)
     .option(...rootsOption)
     .action(async (domain, site, options) => (await claims()).domainClaim(domain, site, options))
@@ -187,7 +189,6 @@ function writing(command: Command): Command {
     .option('--backup', 'return this server only while all others fail', false)
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
     .option('--family <version>', 'limit an ALIAS to the addresses of IPv4 or IPv6: 4 or 6', addressFamily)
-    .option(...dropMxOption)
 }
 
 function addDns(domain: Command): void {

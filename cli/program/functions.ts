@@ -1,4 +1,4 @@
-// `inxt logs`, `inxt secret`, `inxt kv` and `inxt redis`: the functions of a site, and the values that they store.
+// `inxt logs`, `inxt secret`, `inxt kv`, `inxt redis` and `inxt trust`: the functions of a site, and their data.
 
 import type { Command } from 'commander'
 import { durationMs } from '../commands/discovery/parse-duration.ts'
@@ -10,6 +10,7 @@ import {
   granting,
   onChain,
   spending,
+  trustOption,
   wholeNumber,
   withWallet,
 } from './options.ts'
@@ -55,6 +56,12 @@ export function addFunctions(program: Command): void {
   addValues(program)
   addDatabases(program)
   addSecrets(program)
+
+  example(withWallet(onChain(program.command('trust'))), 'inxt trust mysite --edges 192.0.2.1,192.0.2.2')
+    .description('show or choose the edges that get the secrets, code, data and keys of a site')
+    .argument(...siteArg)
+    .option('--edges <list>', "trust only these edges: addresses or keys with commas, or all of today's")
+    .action(async (name, options) => (await import('../commands/trust/trust.ts')).trust(name, options))
 }
 
 function addValues(program: Command): void {
@@ -96,10 +103,7 @@ function addValues(program: Command): void {
 function addSecrets(program: Command): void {
   const secret = program.command('secret').description('set secrets for the functions of a site')
   const keyArg = ['<key>', 'name of the value in `env`, such as API_KEY'] as const
-  const yes = [
-    '--yes',
-    'accept the cost of a new name, and that the operators of all edges can read the secret',
-  ] as const
+  const yes = ['--yes', 'accept the cost of a new name'] as const
   const preview = ['--preview', 'for previews, which do not get the secrets of the live site', false] as const
   const create = ['--create', 'create the site if it does not exist yet'] as const
   const load = () => import('../commands/functions/secret.ts')
@@ -112,6 +116,7 @@ function addSecrets(program: Command): void {
     .option(...preview)
     .option(...changeCopiesOption)
     .option(...create)
+    .option(...trustOption)
     .action(async (key, name, options) => (await load()).secretSet(key, name, options))
 
   example(withWallet(onChain(secret.command('import'))), 'inxt secret import .env mysite')
@@ -122,6 +127,7 @@ function addSecrets(program: Command): void {
     .option(...preview)
     .option(...changeCopiesOption)
     .option(...create)
+    .option(...trustOption)
     .action(async (file, name, options) => (await load()).secretImport(file, name, options))
 
   example(granting(secret.command('list')), 'inxt secret list mysite')

@@ -71,6 +71,7 @@ const sectionByCommand = new Map([
   ['edge register', openNetworks],
   ['edge transfer', openNetworks],
   ['edge report', openNetworks],
+  ['trust', openNetworks],
   ['domain zone', advanced],
 ])
 

@@ -10,6 +10,7 @@ import {
   repeatable,
   spending,
   storing,
+  trustOption,
   weakenOption,
   wholeNumber,
   withJson,
@@ -49,7 +50,7 @@ export function addHosting(program: Command): void {
     .command('app')
     .description('run an application in containers on machines of the network')
 
-  example(changing(app.command('deploy')), 'inxt app deploy compose.yaml myapp')
+  example(changing(app.command('deploy')).option(...trustOption), 'inxt app deploy compose.yaml myapp')
     .description('run the services of a Compose file on the nearest machines that fit')
     .argument('<file>', 'Compose file; docs/publishing/compose.md says what it may contain')
     .argument(...nameArg)

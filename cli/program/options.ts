@@ -90,6 +90,11 @@ export const timeoutOption = [
   wholeNumber,
 ] as const
 
+export const trustOption = [
+  '--edges <list>',
+  "on an open network, the edges that the site trusts if it has no list yet: addresses or keys, or all of today's",
+] as const
+
 export const yesOption = ['--yes', 'accept the cost without a prompt', false] as const
 
 function etherAmount(text: string): string {
@@ -163,7 +168,7 @@ export function onEdge(command: Command): Command {
     .option(...repeatable('--set <name=value>', 'one setting'))
 }
 
-export const dropMxOption = ['--drop-mx', 'continue even if a name loses its mail server', false] as const
+export const dropMxOption = ['--drop-mx', 'continue even if a name loses its MX records', false] as const
 
 export const newKeyOption = [
   '--new-key',

@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError } from 'commander'
 import { Fault } from '../../base/fault.ts'
-import { collect, example, onChain, withWallet } from './options.ts'
+import { collect, example, onChain, trustOption, withWallet } from './options.ts'
 import { publishing, siteArg, skipTrialOption } from './publish.ts'
 
 const proxies = () => import('../commands/proxy/proxy.ts')
@@ -67,7 +67,7 @@ export function addProxy(program: Command): void {
     )
     .option(...skipTrialOption)
 
-  example(publishing(proxy), 'inxt proxy mysite https://origin.example.com')
+  example(publishing(proxy).option(...trustOption), 'inxt proxy mysite https://origin.example.com')
     .description('put an existing web server behind the edges; without one, print or change the settings')
     .argument(...siteArg)
     .argument('[origin]', 'URL of the server without a path, or tunnel:NAME (default: print _proxy.json)')

@@ -12,6 +12,7 @@ import {
   repeatable,
   spending,
   timeoutOption,
+  trustOption,
   weakenOption,
   wholeNumber,
   withJson,
@@ -99,7 +100,7 @@ export function addPublishing(program: Command): void {
     .option('--public-code', 'do not encrypt the code of functions and the files that they guard', false)
     .option(...repeatable('--public-value <name>', 'this value of .env may be in public files'))
 
-  example(selecting(publishing(publish)), 'inxt publish ./site mysite')
+  example(selecting(publishing(publish)).option(...trustOption), 'inxt publish ./site mysite')
     .description('publish a folder as a site, or as a preview with its own URL')
     .argument(
       '[folder]',

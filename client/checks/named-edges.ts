@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { type EdgeStatus, edgeApi, type WhyResponse } from '../../base/api/edge.ts'
+import type { SelectionReason } from '../../base/api/selection-reasons.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 
@@ -14,15 +15,20 @@ const askedMax = 7
 const timeoutMs = 1500
 
 /** Asks the first of `edges` about a site. The result is empty if fewer than half of them answer. */
-export async function askForShares(edges: readonly EdgeEndpoint[], name: string): Promise<Shares> {
+export async function askForShares(
+  edges: readonly EdgeEndpoint[],
+  name: string,
+  ignoredReason?: SelectionReason,
+): Promise<Shares> {
   const asked = edges.slice(0, askedMax)
   const answers: (readonly Candidate[])[] = []
   const decided = Promise.withResolvers<void>()
   const ask = async (edge: EdgeEndpoint): Promise<void> => {
     const answer = await callEdge(edge, edgeApi.why, { query: { name }, timeoutMs }).catch(withoutFault)
     if (answer === undefined) return
-    answers.push(answer.candidates)
-    const shares = sharesIn(answer.candidates)
+    const candidates = answer.candidates.filter(({ reason }) => reason !== ignoredReason)
+    answers.push(candidates)
+    const shares = sharesIn(candidates)
     // The remaining answers could not change the result, so a slow edge delays nobody.
     if (2 * answers.filter(other => isDeepStrictEqual(sharesIn(other), shares)).length > asked.length)
       decided.resolve()
@@ -32,10 +38,10 @@ export async function askForShares(edges: readonly EdgeEndpoint[], name: string)
   return agreedShares(2 * answers.length < asked.length ? [] : answers)
 }
 
-/** Returns the addresses of those `edges` to which DNS sends no visitors of the site. */
+/** Returns the addresses of those `edges` to which DNS sends no visitors of the site, although its owner would. */
 export async function findUnnamed(edges: readonly EdgeEndpoint[], name: string): Promise<string[]> {
   if (edges.length < 2) return []
-  const shares = await askForShares(edges, name)
+  const shares = await askForShares(edges, name, 'not admitted by the owner')
   return edges.flatMap(({ address }) => (shares.get(address) === 0 ? address : []))
 }
 

@@ -1,6 +1,7 @@
 // The requests that create zones, and the result for each domain.
 
 import type { SignedRequest } from '../operations/signed-request.ts'
+import type { TrustChoice } from '../trust/choose-edges.ts'
 import type { ImportRequest, MoveSteps } from './import-domain.ts'
 import type { DomainError } from './own-domains.ts'
 
@@ -23,7 +24,7 @@ export interface AddDomainsRequest
   readonly released?: boolean | undefined
 }
 
-export interface ClaimRequest extends SignedRequest {
+export interface ClaimRequest extends SignedRequest, Pick<TrustChoice, 'edges'> {
   readonly domain: string
   readonly site: string
   /** Connect a single host through `records` at the current provider, without changing name servers. */

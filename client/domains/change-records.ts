@@ -332,7 +332,8 @@ export async function requireOwnSite(session: DomainSession, label: string): Pro
   const isRegistered = expiresAt > (await reader.now()) * 1000
   const { claim, label: shown } = await session.claim()
   const isOwn = owner === holderOf(claim) || label === shown
-  if (isRegistered && (isOwn || isOfSameTeam(await teamOf(chain, claim.owner), owner, claim))) return
+  if (isRegistered && (isOwn || isOfSameTeam(await teamOf(chain, claim.owner), owner, claim)))
+    return session.requireTrust(label)
   throw new Fault(
     'input/invalid',
     `the site ${label} ${isRegistered ? `belongs to ${owner}` : 'is not registered'}`,

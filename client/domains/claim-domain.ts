@@ -8,6 +8,7 @@ import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import { labelOf } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
+import { requireTrust } from '../trust/require-trust.ts'
 import type { ClaimRequest } from './add-request.ts'
 import { Addition } from './add-zones.ts'
 import { ownClaim, ownerOfSite } from './claim-calls.ts'
@@ -45,6 +46,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const { addresses } = chain
   requireForeign(domain, addresses.suffix)
   const siteOwner = await ownerOfSite(chain, label)
+  await requireTrust(chain, request, label)
   const planned = await new Addition(chain, request).claim({ ...request, domain, site: label })
   const { before, call, released, transaction } = planned
   const [edges, claims] = await Promise.all([countedEdges(chain), listClaims(chain, domain)])

@@ -18,6 +18,7 @@ import { listClaims } from '../edges/registry-from-edges.ts'
 import { addressesOf, type Network } from '../network/network-profile.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
+import { requireTrust } from '../trust/require-trust.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { heldClaim } from './held-claim.ts'
 import { authorOf, readOwners, unclaimed } from './open-zone.ts'
@@ -29,6 +30,7 @@ export interface DomainRequest extends SignedRequest {
   readonly keyFile?: string | undefined
   /** The number of edges that must store a change. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
+  readonly dryRun?: boolean | undefined
 }
 
 export interface DomainSession extends AsyncDisposable {
@@ -40,6 +42,8 @@ export interface DomainSession extends AsyncDisposable {
   chain(): Promise<OpenChain>
   wallet(): Promise<Wallet>
   author(): Promise<Author>
+  /** Lets the owner choose the trusted edges of a site that has none. Faults of `requireTrust`. */
+  requireTrust(label: string, edges?: string): Promise<void>
   /** Returns the claim and the name of its site. Fault input/invalid after a release. */
   claim(): Promise<{ claim: ClaimEntry; label: string | undefined }>
 }
@@ -101,6 +105,10 @@ export async function openDomain(request: DomainRequest, names?: readonly string
     chain,
     wallet,
     author: async () => (author ??= await authorOf(await chain(), await wallet(), await claim())),
+    async requireTrust(label, edges) {
+      if (file === undefined && !request.dryRun)
+        await requireTrust(await chain(), { ...request, edges }, label)
+    },
     claim,
     [Symbol.asyncDispose]: () => closing.disposeAsync(),
   }

@@ -30,7 +30,11 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 /** The value of --edges: `all`, or IPv4 addresses and keys. */
 export type Admission = NonNullable<ZoneSettings['edges']>
 /** The admitted edges as a change states them. */
-export type Admitted = { readonly edges: Admission } & Pick<ZoneSettings, 'admitted'>
+export interface Admitted extends Pick<ZoneSettings, 'admitted'> {
+  readonly edges: Admission
+  /** On an open network, the keys of the edges that the site trusts. No other edge gets a secret. */
+  readonly trusted?: readonly string[] | undefined
+}
 
 /** Maximum direct recipients. The other admitted edges get the secret from them. */
 const recipientsMax = 16
@@ -57,7 +61,7 @@ export function parseAdmission(typed: string): Admission {
 /** Returns the keys of admitted edges. Faults: input/invalid, net/unreachable, chain/*. */
 export async function recipientsOf(chain: OpenChain, domain: string, choice: Admitted): Promise<PeerId[]> {
   const registered = await provenEdges(chain)
-  const admitted = admittedList(choice)
+  const admitted = admittedList(choice) ?? choice.trusted
   if (admitted === undefined)
     return rendezvous(
       domain,
@@ -73,7 +77,7 @@ export async function recipientsOf(chain: OpenChain, domain: string, choice: Adm
     })
   const edges = registered
     .map(({ addresses: [address = ''], peerKey }) => ({ address, peerKey }))
-    .filter(edge => isListed(admitted, edge))
+    .filter(edge => isListed(admitted, edge) && (choice.trusted?.includes(edge.peerKey) ?? true))
   const keys = edges.map(({ peerKey }) => peerKey)
   // Anybody can register any address, so the key must answer there.
   await using channel = await PrivateEdges.open(chain)

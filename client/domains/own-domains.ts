@@ -8,6 +8,7 @@ import { holderOf, Team } from '../../registry-contract/names/team.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { claimsBy, labelOf } from '../edges/account-lists.ts'
 import { teamsOf } from '../team/open-teams.ts'
+import { requireTrust } from '../trust/require-trust.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainRequest, DomainSession } from './domain-session.ts'
 import { heldClaim } from './held-claim.ts'
@@ -85,9 +86,10 @@ function withRights(team: Team, account: string, claim: ClaimEntry, label: strin
 /** Opens the zone of a domain. The session ends with `chain`. Faults: those of `RemoteZone.open`. */
 export async function sessionOn(
   chain: OpenChain,
-  { network, copies }: Pick<DomainRequest, 'network' | 'copies'>,
+  request: Pick<DomainRequest, 'network' | 'copies' | 'dryRun' | 'ask' | 'onWarning'>,
   claimed: Pick<OwnDomain, 'claim' | 'label'>,
 ): Promise<DomainSession> {
+  const { network, copies } = request
   let author: Author | undefined
   return {
     domain: claimed.claim.name,
@@ -98,6 +100,9 @@ export async function sessionOn(
     wallet: () => chain.usedWallet(),
     author: async () => (author ??= await authorOf(chain, await chain.usedWallet(), claimed)),
     claim: async () => claimed,
+    async requireTrust(label, edges) {
+      if (!request.dryRun) await requireTrust(chain, { ...request, edges }, label)
+    },
     [Symbol.asyncDispose]: async () => {},
   }
 }

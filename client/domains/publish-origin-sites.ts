@@ -1,7 +1,9 @@
 // Finds names for the sites of an import's origins, and publishes those that do not exist yet.
 
 import { Fault } from '../../base/fault.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { SiteRights } from '../access/rights.ts'
+import { addressesOf } from '../network/network-profile.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { publishRuleFiles } from '../proxy/publish-rule-files.ts'
 import { cidOf } from '../publish/point-name.ts'
@@ -44,9 +46,11 @@ export async function publishOriginSites(
   sites: readonly PlacedSite[],
   { onWarning, ...options }: SessionOptions & Pick<SignedRequest, 'onWarning'>,
 ): Promise<void> {
+  // In a private network, --edges concerns only the keys of the zone.
+  const edges = isPrivateNetwork(await addressesOf(options.network)) ? undefined : options.edges
   for (const { label, files } of sites.filter(({ isPublished }) => !isPublished)) {
     const source = { message: 'Forward requests to the origin' }
-    const { refusedBy } = await publishRuleFiles(files, { ...options, name: label, source })
+    const { refusedBy } = await publishRuleFiles(files, { ...options, edges, name: label, source })
     if (refusedBy.length > 0) onWarning?.(`These edges refuse the site ${label}: ${refusedBy.join(', ')}`)
   }
 }

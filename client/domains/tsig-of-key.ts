@@ -8,6 +8,7 @@ import { certificateText } from '../../resolver/changes/change.ts'
 import { keyAlgorithm, keyAuthor, keyStatement } from '../../resolver/changes/change-key.ts'
 import { keyLogName } from '../../resolver/changes/key-log.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
+import { chooseEdges } from '../trust/choose-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { chooseAdmitted } from './choose-admitted.ts'
 import { type Admission, recipientsOf, sealSecret } from './give-secrets.ts'
@@ -49,8 +50,11 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
     hkdfSync('sha256', Buffer.from(privateKey.slice(2), 'hex'), network, 'inxt TSIG secret', 32),
   )
   const { by } = keyAuthor(secret)
+  // A key belongs to no site, so on an open network its list names today's edges.
+  const named =
+    edges === 'all' && !isPrivateNetwork(addresses) ? await chooseEdges(chain, 'a key', { edges }) : edges
   const admitted =
-    edges === 'all' ? { edges } : await chooseAdmitted(chain, edges, undefined, request.onWarning)
+    named === 'all' ? { edges: named } : await chooseAdmitted(chain, named, undefined, request.onWarning)
   const grant = {
     ...sealSecret(id, by, secret, await recipientsOf(chain, id.domain, admitted)),
     name: 'tsig',

@@ -3,6 +3,7 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, endpointOf } from '../../base/io/edge-client.ts'
+import { counted } from '../../base/text/counted.ts'
 import { type AdmittedList, admittedEdgeApi } from '../../services/domains/api/admitted-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { listEdges } from './registry-from-edges.ts'
@@ -39,7 +40,8 @@ export function dwindling(
 }
 
 export function findingOf(list: AdmittedList): EdgeFinding | undefined {
-  const { zone, isFile, gone } = list
+  const { zone, isFile, gone, site } = list
+  if (site !== undefined) return findingOfSite(list)
   const again = isFile ? 'Run `inxt domain zone publish` again' : `Run \`inxt domain dns sign ${zone}\``
   const moved = gone.find(({ why }) => why === 'moved')
   const few = dwindling(list, `${zone} admits`)
@@ -59,6 +61,22 @@ export function findingOf(list: AdmittedList): EdgeFinding | undefined {
     : `release 0.7.0 still takes a former address for an edge that ${zone} admits`
   return { zone, level: 'advice', what, hint: `${again} to update the list.` }
 }
+
+function findingOfSite(list: AdmittedList): EdgeFinding | undefined {
+  const { zone, site, count } = list
+  const few = dwindling(list, `${zone} trusts`)
+  if (few !== undefined) return { zone, ...few, hint: `Choose others: inxt trust ${zone} --edges LIST` }
+  return site === 'inherited' ? inheritedFinding(zone, count) : undefined
+}
+
+export const inheritedFinding = (name: string, count: number): EdgeFinding => ({
+  zone: name,
+  level: 'advice',
+  what:
+    `the site ${name} has no list of trusted edges, so it trusts the ${counted(count, 'edge')} that the network had ` +
+    'at its upgrade. Every edge until then may have its secrets and keys',
+  hint: `Choose edges with \`inxt trust ${name} --edges LIST\`, and then renew its secrets and passwords.`,
+})
 
 export const askForAdmittedLists = (edge: EdgeEndpoint, name: string) =>
   callEdge(edge, admittedEdgeApi.lists, { query: { name }, timeoutMs })

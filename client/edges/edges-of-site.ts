@@ -1,6 +1,6 @@
 // The edges that may read the private data of a site, nearest first.
 //
-// Their keys come from the registry, and the admitted ones from the zone whose hash is on chain, so no edge can
+// Their keys come from the registry, the owner's signed list, and the zone whose hash is on chain, so no edge can
 // make itself a recipient. Which of them are near, and in the countries of `_edges`, is known from the edges.
 
 import { isIPv4 } from 'node:net'
@@ -24,6 +24,7 @@ import { admittedByZone, type EdgeAddress } from '../../resolver/zone/admitted-e
 import { canHaveAddresses } from '../../resolver/zone/domain-zone.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
+import { trustedKeys } from '../trust/require-trust.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import { listEdges } from './registry-from-edges.ts'
@@ -53,27 +54,35 @@ export async function admittedEdges(
   const [all, named, isAdmitted] = await Promise.all([
     listEdges(chain),
     edgesInDns(live, host),
-    readAdmission(live, name, host, zone),
+    readAdmission(chain, live, name, zone),
   ])
   const admitted = all.filter(edge => isAdmitted === undefined || isAdmitted(edge))
   // DNS names no edge for a name that has no site yet.
   const nearest = named.length > 0 ? named : live.map(({ address }) => address)
-  const edges = nearest.flatMap(
+  const found = nearest.flatMap(
     address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [],
   )
+  // The edges that a command knows may all be others.
+  const edges = found.length > 0 ? found : admitted.slice(0, 1 + sparesMax)
   if (edges.length === 0)
     throw new Fault('net/unreachable', `none of the edges that may serve ${name} answers`)
   return { edges, keys: admitted.map(({ peerKey }) => peerKey), isOpen: isAdmitted === undefined }
 }
 
-/** Reads the zone with the CID `zone` from the edges. Returns undefined if all edges are admitted. */
+/** Reads the trusted edges, and the zone with the CID `zone`. Returns undefined if all edges are admitted. */
 export async function readAdmission(
+  chain: OpenChain,
   live: readonly NetworkEdge[],
   name: string,
-  host: string,
   zone: string | undefined,
 ): Promise<ReturnType<typeof admissionOf>> {
-  return zone === undefined ? undefined : admissionOf(await readZoneFiles(live, zone), name, host)
+  const [trusted, files] = await Promise.all([
+    trustedKeys(chain, live, name),
+    zone === undefined ? undefined : readZoneFiles(live, zone),
+  ])
+  const isInZone = files && admissionOf(files, name, `${name}.${chain.addresses.suffix}`)
+  if (trusted === undefined) return isInZone
+  return edge => trusted.includes(edge.peerKey ?? '') && (isInZone?.(edge) ?? true)
 }
 
 /** Returns undefined if the owner's zone admits all edges. Fault config/invalid for a zone that is not served. */

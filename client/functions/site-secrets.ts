@@ -6,7 +6,6 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
-import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import {
   isEnvName,
@@ -28,8 +27,10 @@ import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signe
 import { cidOf } from '../publish/point-name.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
+import type { TrustChoice } from '../trust/choose-edges.ts'
+import { planTrust } from '../trust/require-trust.ts'
 
-export interface SecretRequest extends SignedRequest {
+export interface SecretRequest extends SignedRequest, Pick<TrustChoice, 'edges'> {
   readonly site: string
   /** Use preview secrets instead of those of the live site. */
   readonly isPreview?: boolean | undefined
@@ -81,7 +82,7 @@ export async function listSecrets(
 }
 
 /**
- * Sets or replaces secrets. If other operators could read them, `ask` must agree first. Faults: input/invalid,
+ * Sets or replaces secrets. On an open network, the site must have trusted edges, or get them now. Faults: input/invalid,
  * input/declined, access/denied, name/taken, secret/refused, net/unreachable.
  */
 export async function setSecrets(request: SetSecretsRequest): Promise<void> {
@@ -91,8 +92,7 @@ export async function setSecrets(request: SetSecretsRequest): Promise<void> {
     if (typeof value !== 'function') requireValue(key, value)
   }
   const name = await labelOf(request.site)
-  await change(name, request, async hasOtherOperators => {
-    if (hasOtherOperators) await acceptReaders(name, request)
+  await change(name, request, async () => {
     const values: Change[] = []
     for (const [key, value] of given)
       values.push([key, typeof value === 'function' ? requireValue(key, await value()) : value])
@@ -104,15 +104,6 @@ export async function setSecrets(request: SetSecretsRequest): Promise<void> {
 export async function deleteSecret(request: SecretRequest & { readonly key: string }): Promise<void> {
   requireKey(request.key)
   await change(await labelOf(request.site), { ...request, create: false }, async () => [[request.key, null]])
-}
-
-async function acceptReaders(name: string, { onWarning, ask }: SignedRequest): Promise<void> {
-  onWarning?.(
-    `All edges of this network may serve ${name}, so all their operators can read its secrets.\n` +
-      'A zone of your own admits only the edges that you choose (docs/domains.md).',
-  )
-  if (await ask?.({ kind: 'consent', text: 'Send the secret?' })) return
-  throw new Fault('input/declined', 'The secret was not sent.')
 }
 
 function requireKey(key: string): void {
@@ -139,7 +130,7 @@ type Change = readonly [key: string, value: string | null]
 async function change(
   name: string,
   request: SecretRequest & Pick<SetSecretsRequest, 'create'>,
-  changesFor: (hasOtherOperators: boolean) => Promise<readonly Change[]>,
+  changesFor: () => Promise<readonly Change[]>,
 ): Promise<void> {
   const { edges: live } = request.network
   await using chain = await openChainOf(request, live)
@@ -152,11 +143,11 @@ async function change(
   else await requireRight(chain, wallet.address, 'secrets', name)
   await using channel = await PrivateEdges.open(chain)
   const copies = copiesNeeded(live.length, request.copies)
-  // A new site has no zone, and so admits all edges.
-  const known = create ? undefined : await admittedEdges(chain, live, name, cidOf(zonehash))
-  const changes = await changesFor((known?.isOpen ?? true) && !isPrivateNetwork(chain.addresses))
+  const trust = await planTrust(chain, request, name)
+  const changes = await changesFor()
   if (create) await createSite(chain, request, name)
-  const admitted = known ?? (await admittedEdges(chain, live, name, undefined))
+  await trust.store()
+  const admitted = await admittedEdges(chain, live, name, create ? undefined : cidOf(zonehash))
   const { network } = channel.holder
   const send = async (key: string, value: string | null, at: number): Promise<void> => {
     const secret = { key, value, at, network }

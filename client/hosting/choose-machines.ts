@@ -3,6 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { type Application, needsOf, sparesMax, volumesOf } from '../../services/hosting/application.ts'
 import { type Machine, misfit, type Needs } from '../../services/hosting/placement.ts'
+import { keyOfPeer } from '../edges/registered-keys.ts'
 import { isDevnet, type Network } from '../network/network-profile.ts'
 import { devnetHostingHint } from './devnet-hosting-hint.ts'
 import { readMachines } from './machines.ts'
@@ -33,6 +34,18 @@ export async function findMachines(
     hint: isPrivateNetwork
       ? 'Run `sudo inxt edge join --hosting` on each server that should run them.'
       : 'The operator of an edge offers its machine with `sudo inxt edge join --hosting`.',
+  })
+}
+
+/** Leaves out the machines that must not get the secrets and data of the application. Fault app/failed. */
+export function trustedMachines(
+  all: Machine[],
+  { name, trusted }: { readonly name: string; readonly trusted: readonly string[] | undefined },
+): Machine[] {
+  const machines = all.filter(({ peer }) => trusted?.includes(keyOfPeer(peer)) ?? true)
+  if (machines.length > 0) return machines
+  throw new Fault('app/failed', `None of the edges that ${name} trusts runs applications.`, {
+    hint: `\`inxt machines\` lists those that do. Add some with \`inxt trust ${name} --edges LIST\`.`,
   })
 }
 

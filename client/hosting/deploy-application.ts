@@ -47,12 +47,14 @@ import { labelOf } from '../operations/signed-request.ts'
 import { publishRuleFiles, writeFiles } from '../proxy/publish-rule-files.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { publishFolder } from '../publish/publish.ts'
+import { planTrust } from '../trust/require-trust.ts'
 import { type AppIngressSite, findIngressSites, hasAccessRules, siteFilesOf } from './application-sites.ts'
 import { awaitApplication, type RunningApplication } from './await-application.ts'
 import {
   chooseMachines,
   findMachines,
   machinesText,
+  trustedMachines,
   volumeEpochAfter,
   withData,
   withMajority,
@@ -106,7 +108,11 @@ export async function deployApplication(request: DeployRequest): Promise<Deploye
   const name = await labelOf(request.site)
   checkProject(project, name)
   await refuseEarly(request, 'publish', name)
-  const deployed = await new Deployment({ ...request, name }, await readBefore(network, name)).run()
+  await using chain = await openChainOf(request, network.edges)
+  const { keys: trusted, isNew } = await planTrust(chain, request, name)
+  // The publication stores a new list, once the name is registered.
+  const named = { ...request, name, trusted, edges: isNew ? trusted?.join() : request.edges }
+  const deployed = await new Deployment(named, await readBefore(network, name)).run()
   return { ...deployed, warnings: [...project.compose.notes, ...deployed.warnings] }
 }
 
@@ -115,7 +121,11 @@ export function checkProject(project: Project, name: string): void {
   describe(project, name, project.compose.services.map(unpackedService))
 }
 
-type NamedRequest = DeployRequest & { readonly name: string }
+interface NamedRequest extends DeployRequest {
+  readonly name: string
+  /** On an open network, the keys of the edges that may run the application. */
+  readonly trusted: readonly string[] | undefined
+}
 
 interface Offers {
   readonly all: readonly Machine[]
@@ -191,7 +201,7 @@ class Deployment {
       return { ...needsOf({ services }), priceMaxInxt, countries, bytesPerS, architecture }
     }
     const least = needsWith({ unlimited: isPrivate ? resources : [] })
-    const all = await findMachines(network, least, near, isPrivate)
+    const all = trustedMachines(await findMachines(network, least, near, isPrivate), this.#request)
     const candidates = this.#candidates(all)
     const machines = chooseMachines(candidates, least, compose)
     const edges = network.edges.filter(({ address }) => machines.some(({ edge }) => edge === address))

@@ -16,6 +16,7 @@ import { type ListedObjects, SiteBucket } from '../functions/site-bucket.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { labelOf, requireYes, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
+import { requireTrust } from '../trust/require-trust.ts'
 import {
   type HomeEdge,
   type ListedValues,
@@ -71,6 +72,7 @@ export async function withAccess<T>(
   const { edges } = request.network
   const label = await labelOf(request.site)
   await using chain = await openChainOf(request, edges)
+  await requireTrust(chain, { ...request, edges: undefined }, label)
   await using channel = await PrivateEdges.open(chain)
   return await use(await openValueAccess(chain, channel, edges, label))
 }

@@ -16,6 +16,7 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { cidOf } from '../publish/point-name.ts'
 import { openChainOf } from '../publish/publication-session.ts'
+import { requireTrust } from '../trust/require-trust.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import { nextGeneration, readGeneration } from './key-generation.ts'
@@ -56,7 +57,8 @@ export async function createRedisAccess(request: RedisRequest): Promise<RedisAcc
   const wallet = await chain.openWallet()
   await requireRight(chain, wallet.address, 'values', name)
   const { zonehash } = await readName(chain.reader, chain.addresses, name)
-  const isAdmitted = await readAdmission(live, name, `${name}.${suffix}`, cidOf(zonehash))
+  await requireTrust(chain, request, name)
+  const isAdmitted = await readAdmission(chain, live, name, cidOf(zonehash))
   const entries = isAdmitted && (await listEdges(chain)).filter(isAdmitted)
   const admitted = live.filter(
     edge => entries?.some(({ addresses }) => addresses.includes(edge.address)) ?? true,

@@ -19,6 +19,8 @@ export interface ConsentQuestion {
   readonly text: string
   /** Whether consenting weakens a site's protection. */
   readonly weakens?: boolean
+  /** Whether only a person can agree, so that `--yes` does not. */
+  readonly needsPerson?: boolean
 }
 
 export type Question = CostQuestion | ConsentQuestion

@@ -20,6 +20,7 @@ import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
 import { confirmWeakening, describePublicFiles } from '../rules/keep-protection.ts'
 import { readProtectedPaths } from '../rules/public-files.ts'
+import { planTrust } from '../trust/require-trust.ts'
 import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
 import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
@@ -125,8 +126,13 @@ export async function prepareUpload(
       request,
     )
   const sameKey = request.newKey ? undefined : request.siteKey
+  const { sealed, hasFunctions, hasOrigins } = imported
+  const needsTrust = sealed !== undefined || hasFunctions || hasOrigins || request.edges !== undefined
+  const withLive = { ...request, network: { edges: session.edges } }
+  const trust = needsTrust ? await planTrust(session.account.chain, withLive, name) : undefined
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   if (owned.isNew) await request.onRegistered?.()
+  await trust?.store()
   if (isLive) await session.keepProtection(owned, imported)
   if (request.imported !== undefined) {
     const change = {

@@ -21,6 +21,7 @@ import { addressesOf, type Network, type NetworkEdge } from '../network/network-
 import { createSteps, type OnProgress, type Steps } from '../operations/progress.ts'
 import type { Ask, AsksFirst, ConsentQuestion } from '../operations/question.ts'
 import { keepProtection } from '../rules/keep-protection.ts'
+import type { TrustChoice } from '../trust/choose-edges.ts'
 import { type ChainOptions, type OpenChain, type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { noConsent } from '../wallet/cost-consent.ts'
 import { answersWithRoot, awaitEdges, hasReadChange, type Resolution } from './confirm-by-dns.ts'
@@ -46,7 +47,7 @@ import {
   versionHost,
 } from './version-notes.ts'
 
-export interface SessionOptions extends AsksFirst {
+export interface SessionOptions extends AsksFirst, Pick<TrustChoice, 'edges'> {
   readonly network: Network
   /** Timeout for each wait: for the copies, and for the confirmation. */
   readonly deadlineMs?: number

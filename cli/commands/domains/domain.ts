@@ -40,6 +40,7 @@ interface ClaimOptions extends SpendOptions {
   cname: boolean
   owner?: 'team' | 'wallet'
   roots?: string
+  edges?: string
 }
 
 export async function domainClaim(typed: string, name: string, options: ClaimOptions): Promise<void> {
@@ -52,6 +53,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
     domain,
     site: name,
     cname: options.cname,
+    edges: options.edges,
     owner: options.owner,
   })
   const { claim, site, siteOwner, servers, silent, records, transaction } = claimed

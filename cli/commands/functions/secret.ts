@@ -12,11 +12,11 @@ import type { NewSite } from '../../../client/names/site-for-secrets.ts'
 import { readProject, siteLabel } from '../../../client/project/read-project.ts'
 import { previewMark } from '../../../registry-contract/signed/site-secret.ts'
 import { parseSecretFile } from '../../../services/functions/api/secret-file.ts'
-import { askerFor, askYesOrNo } from '../../cost-confirmation.ts'
+import { askYesOrNo } from '../../cost-confirmation.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { promptSecret } from '../../passphrase-prompt.ts'
 import { requestFor } from '../../request-for.ts'
-import { canAsk, isAttended, readInput } from '../../standard-streams.ts'
+import { isAttended, readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 
 type SecretOptions = AccountOptions & {
@@ -25,6 +25,7 @@ type SecretOptions = AccountOptions & {
   preview?: boolean
   copies?: number
   create?: boolean
+  edges?: string
 }
 
 const readersOf = (name: string, { preview }: SecretOptions): string =>
@@ -36,8 +37,7 @@ async function secretRequest(
 ): Promise<Omit<SetSecretsRequest, 'values'>> {
   return {
     ...(await requestFor(options)),
-    // A script cannot answer a question, so it only gets the warning. A cost still needs --yes.
-    ask: askerFor({ ...options, yes: options.yes || !canAsk() }),
+    edges: options.edges,
     site,
     isPreview: options.preview,
     copies: options.copies,

@@ -23,6 +23,7 @@ export interface PublishingOptions extends AccountOptions {
   skipTrial?: boolean
   ifLive?: string
   buyLimit?: string
+  edges?: string
 }
 
 export function sessionOptions(
@@ -40,6 +41,7 @@ export function sessionOptions(
     onWarning: printWarning,
     passphrase: file => (typed ??= promptFor(options)(file)),
     openWallet: printingWallet(options, walletFileOf(options, network), promptFor(options)),
+    edges: options.edges,
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,
     allowEarlierEdges: options.allowEarlierEdges,

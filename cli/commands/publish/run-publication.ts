@@ -43,7 +43,7 @@ const readerTexts = {
   everybody: 'is public: anyone who knows the CID can download it',
   'all edges': 'is encrypted: the operators of all edges of this network can read it, and nobody else',
   'admitted edges':
-    'is encrypted: the operators of the edges that your zone admits can read it, and nobody else',
+    'is encrypted: the operators of the edges that the site admits can read it, and nobody else',
 }
 
 export class PublishCommand {
@@ -178,10 +178,8 @@ export class PublishCommand {
     const { readers, guardedFiles } = serverCode
     const guarded = guardedFiles === 0 ? '' : `, with ${counted(guardedFiles, 'guarded file')},`
     const text = `the server code${guarded} ${readerTexts[readers]}`
-    const areOtherOperators =
-      readers === 'all edges' && this.#request.network.addresses?.builtIn === undefined
     if (readers === 'everybody') warnOn(this.#terminal, text)
-    else if (areOtherOperators || this.#options.verbose) printNote(this.#terminal, text)
+    else if (this.#options.verbose) printNote(this.#terminal, text)
   }
 
   #printPages({ startPage: page, guardedPage, noRuntime }: RequestedPages, name: string): void {

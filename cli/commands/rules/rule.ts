@@ -9,7 +9,7 @@ import { type RuleOptions, typedRule } from '../../../client/rules/typed-rule.ts
 import type { AccountOptions } from '../../open-chain.ts'
 import { promptSecret } from '../../passphrase-prompt.ts'
 import { requestFor } from '../../request-for.ts'
-import { canAsk, readInput } from '../../standard-streams.ts'
+import { readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { timeText } from '../publish/publication-options.ts'
 import { printCountrySource } from '../usage/country-source.ts'
@@ -23,8 +23,7 @@ export type Options = AccountOptions & {
 export async function ruleRequest(typed: string | undefined, options: Options): Promise<SiteRequest> {
   const { yes = false } = options
   const site = await siteLabel(typed)
-  // As with `inxt secret set`, a script only gets the warning about who can read a password.
-  return { ...(await requestFor({ ...options, yes: yes || !canAsk(), weakenProtection: yes })), site }
+  return { ...(await requestFor({ ...options, weakenProtection: yes })), site }
 }
 
 async function readPassword(): Promise<string> {

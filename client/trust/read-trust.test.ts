@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
+import { trustText } from '../../services/trust/api.ts'
+import { trustIn } from './read-trust.ts'
+
+const [ownerKey, otherKey] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`]
+const accountOf = (key: string): string => signerOfText('', signText(key, ''))!
+const owner = accountOf(ownerKey)
+const rights = {
+  record: { owner },
+  refusal: (account: string) => (account === owner ? undefined : 'no right'),
+}
+
+function signed(edges: string, at: number, key = ownerKey, of = owner) {
+  const terms = { owner: of, edges: [...edges], at }
+  return {
+    list: { ...terms, by: accountOf(key), signature: signText(key, trustText('test', 'shop', terms)) },
+  }
+}
+
+const [first, second, ofFormer] = [signed('ab', 1), signed('a', 2), signed('x', 3, otherKey)]
+const rows: [what: string, answers: Parameters<typeof trustIn>[0], keys: string | undefined][] = [
+  ['the latest list counts', [first, second, {}], 'a'],
+  ['an edge cannot change a list', [{ list: { ...second.list, edges: ['x'] } }, first], 'ab'],
+  ['a former member cannot replace a list', [ofFormer, first], 'ab'],
+  ["a former member's list counts if all edges have it", [ofFormer, ofFormer], 'x'],
+  ["a former owner's list does not count", [signed('x', 1, otherKey, accountOf(otherKey))], undefined],
+  ['a list beats inherited edges', [{ inherited: ['x'] }, { inherited: ['x'] }, first], 'ab'],
+  ['an edge cannot add itself to the inherited ones', [{ inherited: ['a', 'x'] }, { inherited: ['a'] }], 'a'],
+  ['an edge cannot make a new site inherit', [{ inherited: ['x'] }, {}], undefined],
+]
+for (const [what, answers, keys] of rows)
+  test(what, () => assert.equal(trustIn(answers, 'shop', 'test', rights)?.keys.join(''), keys))

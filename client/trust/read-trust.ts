@@ -1,0 +1,73 @@
+// Reads which edges a site of an open network trusts, without believing any single edge.
+
+import { setTimeout } from 'node:timers/promises'
+import type { ResponseOf } from '../../base/api/route.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { type TrustList, trustApi, trustText } from '../../services/trust/api.ts'
+import { readRights, type SiteRights } from '../access/rights.ts'
+import { graceMs, withGrace } from '../domains/ask-with-grace.ts'
+import { readFeatures, requireFeature } from '../edges/edge-features.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+
+export interface Trust {
+  readonly keys: readonly string[]
+  /** When the list was signed, in ms since the epoch. Undefined for the edges that an older site has inherited. */
+  readonly at: number | undefined
+}
+
+type Answer = ResponseOf<typeof trustApi.read>
+
+const askedMax = 8
+const timeoutMs = 5000
+
+/** Returns undefined if the owner has yet to choose. Faults: edge/failed, net/unreachable, chain/*. */
+export async function readTrust(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  name: string,
+): Promise<Trust | undefined> {
+  const rights = await readRights(chain, name)
+  if (rights.isFree) return undefined
+  await using channel = await PrivateEdges.open(chain)
+  const answers: Answer[] = []
+  await withGrace(
+    edges.slice(0, askedMax),
+    signal => setTimeout(graceMs, undefined, { signal }).catch(() => {}),
+    async (edge, signal) => {
+      const call = { params: { name }, timeoutMs, signal }
+      answers.push(await callEdge(channel.encrypted(edge), trustApi.read, call))
+    },
+  )
+  if (answers.length > 0) return trustIn(answers, name, networkIdOf(chain.addresses), rights)
+  requireFeature(await readFeatures(edges), 'trusted-edges')
+  throw new Fault('net/unreachable', `no edge says which edges ${name} trusts`)
+}
+
+/**
+ * A signature proves a list while its signer has the right. Anything else counts only as far as all edges agree, so
+ * one honest answer keeps an edge from adding itself.
+ */
+export function trustIn(
+  answers: readonly Answer[],
+  name: string,
+  network: string,
+  { record, refusal }: Pick<SiteRights, 'refusal'> & { readonly record: { readonly owner: string } },
+): Trust | undefined {
+  const isProven = (list: TrustList): boolean =>
+    list.owner === record.owner.toLowerCase() &&
+    signerOfText(trustText(network, name, list), list.signature) === list.by &&
+    (refusal(list.by, 'secrets', []) === undefined ||
+      answers.every(other => other.list?.signature === list.signature))
+  const lists = answers.flatMap(({ list }) => list ?? [])
+  const latest = lists.toSorted((a, b) => b.at - a.at).find(isProven)
+  if (latest !== undefined) return { keys: latest.edges, at: latest.at }
+  const keys = answers[0]?.inherited?.filter(key =>
+    answers.every(({ inherited }) => inherited?.includes(key)),
+  )
+  return keys?.length ? { keys, at: undefined } : undefined
+}
