@@ -47,6 +47,7 @@ const longest = [
   'container',
   'neighbours',
   'names-from-pgrid',
+  'trust',
   'lapse',
   'rights',
   'discovery',

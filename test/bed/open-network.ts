@@ -45,8 +45,12 @@ interface Surroundings {
 export interface OpenNetwork extends Surroundings {
   readonly operators: readonly Operator[]
   readonly regions: readonly { readonly machine: number; readonly resolver: string }[]
-  /** Starts the edges, waits until they name each other, and delegates the suffix to them. */
-  start(set?: readonly string[]): Promise<void>
+  /** Starts the first `count` edges, or all, waits until they name each other, and delegates the suffix to them. */
+  start(set?: readonly string[], count?: number): Promise<void>
+  /** Starts the last edge, and waits until all edges name it. */
+  joinLate(set?: readonly string[]): Promise<Operator>
+  /** Adds lines of a zone file to the parent of the suffix. */
+  addRecords(lines: readonly string[]): Promise<void>
 }
 
 export function openNetworkMissing(): false | string {
@@ -79,20 +83,34 @@ export async function prepareOperators(
   const { world, chain } = around
   const operators: Operator[] = []
   for (const machine of machines) operators.push(await addOperator(around, machine, logs, stack))
-  const start = async (set?: readonly string[]): Promise<void> => {
-    await Promise.all(operators.map(operator => operator.start(set)))
-    await chain.startBlocks()
-    const rpc = createRpc({ url: chain.url, timeoutMs: 120_000 })
-    const registered = await edgesOn(rpc, chain.addresses).finally(() => rpc.close())
-    await world.setRecords(delegationRecords(suffix, nameServersOf(suffix, registered)))
-    for (const { plan, status } of operators)
+  const records: string[] = []
+  const addRecords = (lines: Iterable<string>): Promise<void> => {
+    records.push(...lines)
+    return world.setRecords(records)
+  }
+  const untilNamed = async (running: readonly Operator[]): Promise<void> => {
+    for (const { plan, status } of running)
       await until(
         `edge ${plan.number} names all edges`,
         300_000,
-        async () => (await status()).serving.length === machines.length || undefined,
+        async () => (await status()).serving.length === running.length || undefined,
       )
   }
-  return { ...around, operators, start }
+  const start: OpenNetwork['start'] = async (set, count) => {
+    const first = operators.slice(0, count)
+    await Promise.all(first.map(operator => operator.start(set)))
+    await chain.startBlocks()
+    const rpc = createRpc({ url: chain.url, timeoutMs: 120_000 })
+    const registered = await edgesOn(rpc, chain.addresses).finally(() => rpc.close())
+    await addRecords(delegationRecords(suffix, nameServersOf(suffix, registered)))
+    await untilNamed(first)
+  }
+  const joinLate: OpenNetwork['joinLate'] = async set => {
+    await operators.at(-1)!.start(set)
+    await untilNamed(operators)
+    return operators.at(-1)!
+  }
+  return { ...around, operators, start, joinLate, addRecords }
 }
 
 async function openSurroundings(size: number, stack: AsyncDisposableStack): Promise<Surroundings> {

@@ -395,7 +395,14 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       cwd: projectRoot,
     })
     assert.equal(set.code, 0, set.stderr)
-    assert.match(set.stderr, /all their operators can read/)
+    const trust = JSON.parse(
+      (
+        await ran(process.execPath, ['cli/inxt.mjs', 'trust', 'keyed', '--json', ...network], {
+          cwd: projectRoot,
+        })
+      ).stdout,
+    )
+    assert.deepEqual([trust.hasList, trust.edges.length], [true, edges.length])
     const [first, ...others] = edges
     assert.match((await ask(first!, '{"name":"Ann","text":"at one edge"}')).stdout, /at one edge/)
     for (const edge of others) assert.match((await ask(edge)).stdout, /at one edge/)

@@ -91,6 +91,8 @@ export async function addPublisher(
       const files = Object.keys(fileSizes).map(path => ({ path, bytes: contentOf(name, version, path) }))
       const folder = await writeSite({ name, files: [...files, ...more] }, home)
       const words = ['publish', folder, name, '--wallet', wallet, '--yes', '--verbose']
+      // Further files have origins.
+      if (more.length > 0) words.push('--edges', 'all')
       const { code, stdout, stderr } = await commands.run(words, env)
       if (code !== 0) return stdout + stderr
       site.confirmed = version

@@ -1,4 +1,5 @@
-// People read and publish, while two of seven operators are careless.
+// People read and publish, while two of seven operators are careless. The last one joins late, and must get
+// nothing of a private site.
 
 import { delay } from '../../../base/io/clock.ts'
 import { seededRandom } from '../../../base/random.ts'
@@ -7,6 +8,7 @@ import { checkedRun, type RunOptions } from '../../soak/checked-run.ts'
 import { toolsMissing } from '../../tools.ts'
 import { originSettings, startOrigin } from './api-origin.ts'
 import { drawFaults, faults } from './faults.ts'
+import { privateSite, publishPrivateSite, requireNothingAt } from './private-site.ts'
 import { addPublisher, type Publisher, type Site } from './publisher.ts'
 import { Rules, seconds } from './rules.ts'
 
@@ -42,8 +44,12 @@ async function live(
     owners.push({ publisher, site })
   }
   await startOrigin(network.bed, stack)
-  await network.start(originSettings(network.bed))
+  await network.chain.addNames([{ label: privateSite }], owners[0]!.publisher.account)
+  await network.start(originSettings(network.bed), operatorCount - 1)
   await Promise.all(owners.map(({ publisher }) => publisher.addNetwork()))
+  await publishPrivateSite(network, owners[0]!.publisher)
+  const late = await network.joinLate(originSettings(network.bed))
+  await requireNothingAt(network, late)
   await Promise.all(owners.map(({ publisher, site }) => rules.publish(publisher, site)))
   // Rule 4 compares like with like.
   const [first, second] = [owners[0]!, owners[1]!]
@@ -84,6 +90,7 @@ async function live(
     rules.read(seededRandom(seed), workOver.signal),
     Promise.all([strike(), ...publishing]).then(() => workOver.abort()),
   ])
+  await requireNothingAt(network, late)
 }
 
 function summary({ counts, durations, longestMs, sites }: Rules): string {

@@ -1,0 +1,68 @@
+// An open network with public addresses and a public authority, which a stranger's edge joins.
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork, suffix } from '../bed/open-network.ts'
+import { originSettings, startOrigin } from '../chaos/operators/api-origin.ts'
+import {
+  privateHosts,
+  privateSite,
+  publishPrivateSite,
+  requireNothingAt,
+  untilCounted,
+  writePrivateSite,
+} from '../chaos/operators/private-site.ts'
+import { addPublisher, type Publisher } from '../chaos/operators/publisher.ts'
+import { until } from '../harness/processes.ts'
+import { Browser, lookUp } from '../harness/visitor.ts'
+
+describe('trusted edges', { skip: openNetworkMissing() }, () => {
+  const stack = new AsyncDisposableStack()
+  let network: OpenNetwork
+  let publisher: Publisher
+
+  before(async () => {
+    network = await prepareOpenNetwork(3, stack)
+    publisher = await addPublisher(network, network.regions[0]!.machine, stack)
+    await network.chain.addNames([{ label: privateSite }, { label: 'plain' }], publisher.account)
+    await startOrigin(network.bed, stack)
+    await network.start(originSettings(network.bed), 2)
+    await publisher.addNetwork()
+  })
+  after(() => stack.disposeAsync())
+
+  test('a script must name the edges, but not for a static site', async () => {
+    const folder = await writePrivateSite(network)
+    for (const words of [
+      ['publish', folder],
+      ['domain', 'claim', 'other.example.org'],
+    ])
+      await assert.rejects(publisher.run([...words, privateSite, '--yes']), /needs a list of trusted edges/)
+    assert.equal(await publisher.publish({ name: 'plain', attempted: 0, confirmed: 0 }), undefined)
+  })
+
+  test('an edge that joins later serves the static site, and gets nothing private', async () => {
+    await publishPrivateSite(network, publisher)
+    const late = await network.joinLate(originSettings(network.bed))
+    await until('the new edge serves the static site', 120_000, async () => {
+      const { status } = await new Browser(network.world.issuer).load(
+        late.plan.address,
+        `plain.${suffix}`,
+        '/',
+      )
+      return status === 200 || undefined
+    })
+    await publisher.run(['publish', await writePrivateSite(network), privateSite, '--edges', 'all', '--yes'])
+    await requireNothingAt(network, late)
+  })
+
+  test('the secrets, data and domain move to the edges of a new list', async () => {
+    const [first, , late] = network.operators
+    const count = await untilCounted(network, first!, privateHosts[0]!)
+    const { address } = late!.plan
+    await assert.rejects(publisher.run(['secret', 'set', 'KEY', privateSite, '--edges', address]), /differs/)
+    assert.match(await publisher.run(['trust', privateSite, '--edges', address]), /Only the trusted edges/)
+    for (const host of privateHosts) assert.ok((await untilCounted(network, late!, host)) > count)
+    assert.deepEqual(await lookUp(first!.plan.address, privateHosts[0]!, 'A'), [address])
+  })
+})
