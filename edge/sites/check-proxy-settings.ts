@@ -1,5 +1,6 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
+import { environmentFile } from './environment-file.ts'
 import { samplePath } from './path-pattern.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
@@ -37,7 +38,7 @@ export function checkProxySettings(
   if (secrets.length > 0)
     notes.push(`its rules need these secrets, or requests fail: ${secrets.join(', ')}; see inxt secret list`)
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
-  const settingFiles = new Set<string>([failurePageName, smokeTestFile, ...ruleFiles])
+  const settingFiles = new Set<string>([failurePageName, smokeTestFile, environmentFile, ...ruleFiles])
   const pages = [...files].filter(path => !settingFiles.has(path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
