@@ -41,7 +41,7 @@ function seesPreviews(rights: SiteRights, account: string): boolean {
   )
 }
 
-/** Adds a token to URLs of the previews of a site, or of its earlier versions. Faults of the chain and of the wallet. */
+/** Adds a token to URLs of a site's previews or earlier versions. Faults of the chain and of the wallet. */
 export async function withLinkTokens(
   chain: Chain,
   wallet: Signer,

@@ -129,13 +129,23 @@ test('if a migration has broken the live site, the error says so, and names both
   })
 })
 
-test('a page named _smoke-test, which earlier releases serve, is not lost', async t => {
+test('a page named _smoke-test, which earlier releases serve, is reported as removed', async t => {
   const pages = [{ ...visited[0]!, path: '/_smoke-test' }]
   const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], visited: pages } }
-  const files = { resolve: () => ({ kind: 'file', cid: 'cid', sizeBytes: 2 }) as const, rules: noRules }
-  assert.equal((await locate(files, { segments: ['_smoke-test'], directory: false, query: '' })).kind, 'file')
+  const resolve = (path: string) =>
+    path === '_smoke-test'
+      ? ({ kind: 'file', cid: 'cid', sizeBytes: 2 } as const)
+      : ({ kind: 'missing' } as const)
+  const files = { resolve, rules: noRules }
+  assert.equal(
+    (await locate(files, { segments: ['_smoke-test'], directory: false, query: '' })).kind,
+    'missing',
+  )
   const { deploy } = await publishing(t, { '_smoke-test': 'x'.repeat(fileLimits.text + 1) }, answers)
-  assert.deepEqual((await deploy()).removedPages, [])
+  assert.deepEqual(
+    (await deploy()).removedPages.map(({ path }) => path),
+    ['/_smoke-test'],
+  )
 })
 
 test('each grant of a publication names its holder, and a wallet signs once', async t => {

@@ -94,7 +94,7 @@ interface EarlierSources {
   readonly functions: Pick<SiteFunctions, 'find'> | undefined
 }
 
-/** The request goes to the earlier version, so that its rules apply. It reaches neither its functions nor its origins. */
+/** The request goes to the earlier version, so that its rules apply, but never to its functions or origins. */
 export function earlierFiles(sources: EarlierSources): IngressStep {
   const { sites } = sources
   return (context, next) =>

@@ -1,9 +1,9 @@
 // Tells which published files the rules keep from the public. On an open network, these files are encrypted.
 
 import { effectTraits, type PackedRule, packAccessRule, packSiteRule } from '../rules/packed-rules.ts'
-import { hasHost, hasMethod, RuleMatcher } from '../rules/rule-matcher.ts'
+import { hasMethod, RuleMatcher } from '../rules/rule-matcher.ts'
 import { namesOfFile } from '../rules/rule-paths.ts'
-import type { SiteRule } from '../rules/site-rule.ts'
+import { hasHost, type SiteRule } from '../rules/site-rule.ts'
 import type { AccessRule } from './proxy-file.ts'
 
 export interface ProtectedPaths {

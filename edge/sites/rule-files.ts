@@ -41,11 +41,12 @@ export const failurePageName = '_502.html'
 export const ruleFiles = ['_redirects', '_headers', proxyFileName] as const
 export type RuleFile = (typeof ruleFiles)[number]
 
-/** Every file in the root of a site that configures edges. Such files name origins and may have keys, so none is served. */
+/** Files in the root of a site that configure edges. None is served, because they name origins and may have keys. */
 export const settingsFiles: readonly string[] = [
   ...ruleFiles,
   '_app.json',
   '_edges',
+  '_environment.json',
   '_functions.json',
   '_routes.json',
   '_smoke-test',

@@ -1,7 +1,7 @@
 // Rule 41: no address gives a stranger an earlier version, a function of one, a rule file or a protected file.
 //
 // Two sites are published before the first fault. Each thing that must stay private contains a marker, and an outsider
-// keeps asking every edge for each of them by name, by version and by hash. Nothing here draws from the dice of the run.
+// keeps asking every edge for each one by name, by version and by hash. Nothing here draws from the dice of the run.
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
