@@ -4,7 +4,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { stripTypes } from './io/strip-types.ts'
-import { loadProgram, type Program, ProgramTable } from './load-program.ts'
+import { envOf, loadProgram, type Program, ProgramTable } from './load-program.ts'
 import { parseOptions } from './options-file.ts'
 
 const { signal } = new AbortController()
@@ -109,4 +109,17 @@ describe('the functions of a site', () => {
     await assert.rejects(load({ '_functions.json': '', 'functions/c.ts': '('.repeat(300_000) }))
     assert.equal((await load({ '_functions.json': '', 'functions/d.ts': '' })).routes.routes.length, 1)
   })
+})
+
+test('a secret overrides a variable, and no binding', () => {
+  const options = parseOptions(
+    JSON.stringify({
+      env: { KEY: 'public' },
+      kv: ['SESSIONS'],
+      databases: { DB: { name: 'app' } },
+      buckets: { FILES: 'files' },
+    }),
+  )
+  const values = { KEY: 'secret', SESSIONS: 'a', DB: 'b', FILES: 'c' }
+  assert.deepEqual(envOf(options, { version: '1', values }).env, { KEY: 'secret' })
 })

@@ -83,7 +83,12 @@ async function withoutTypes(
 
 /** Returns the values that functions read, and the declared secrets that are not among them. */
 export function envOf(options: FunctionOptions, secrets: SecretValues, isPreview = false) {
-  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name))
+  // A secret is set apart from a version, so it must not replace one of its bindings.
+  const bindings = [
+    ...options.kv,
+    ...Object.keys({ ...options.databases, ...options.buckets, ...options.services }),
+  ]
+  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name) && !bindings.includes(name))
   const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
   return { env, missing: options.secrets.filter(name => !Object.hasOwn(env, name)) }
 }
