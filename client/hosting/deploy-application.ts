@@ -66,7 +66,7 @@ import { keepVolumeKeys, saveVolumeKey, sealKey } from './machine-keys.ts'
 import { limitNotes, type Terms, termsOf, withTerms } from './machine-terms.ts'
 import { findFolderVolumes } from './mounted-folders.ts'
 import { packServices, unpackedService } from './pack-services.ts'
-import type { Project } from './project.ts'
+import { type Project, withImageDefault } from './project.ts'
 import { type Published, readBefore, urlOf } from './read-application.ts'
 
 export interface DeployRequest extends SessionOptions, Pick<GateOptions, 'allow' | 'askToAllow'> {
@@ -104,14 +104,15 @@ export interface DeployedApplication extends RunningApplication {
  * tool/missing, app/failed, and those of `publish`.
  */
 export async function deployApplication(request: DeployRequest): Promise<DeployedApplication> {
-  const { network, project } = request
+  const { network } = request
+  const project = withImageDefault(request.project, await addressesOf(network))
   const name = await labelOf(request.site)
   checkProject(project, name)
   await refuseEarly(request, 'publish', name)
   await using chain = await openChainOf(request, network.edges)
   const { keys: trusted, isNew } = await planTrust(chain, request, name)
   // The publication stores a new list, once the name is registered.
-  const named = { ...request, name, trusted, edges: isNew ? trusted?.join() : request.edges }
+  const named = { ...request, project, name, trusted, edges: isNew ? trusted?.join() : request.edges }
   const deployed = await new Deployment(named, await readBefore(network, name)).run()
   return { ...deployed, warnings: [...project.compose.notes, ...deployed.warnings] }
 }
@@ -302,7 +303,7 @@ class Deployment {
     chosen: readonly Machine[],
   ): Promise<Application> {
     const { name, project, dropSilentMachines = false } = this.#request
-    const { hasPrivateImages } = project.compose
+    const { hasPrivateImages = false } = project.compose
     const before = this.#before
     const hasVolumes = volumesOf(described).length > 0
     const continued = this.#choice.isMove ? undefined : before

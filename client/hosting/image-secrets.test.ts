@@ -8,8 +8,9 @@ import { test } from 'node:test'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import tar from 'tar-stream'
 import { writeWhole } from '../../base/io/file.ts'
+import { privateChainIds } from '../../registry-contract/deployment/known-chains.ts'
 import { findImageSecrets } from './image-secrets.ts'
-import { readProject } from './project.ts'
+import { readProject, withImageDefault } from './project.ts'
 
 type Files = Readonly<Record<string, string | Buffer>>
 
@@ -56,4 +57,20 @@ test('templates, namesakes, chance and encrypted images raise no alarm', async (
   const harmless = { '.env.example': 'A=secret', 'live.env': 'C=public', format: '1\n', empty: '' }
   assert.deepEqual(await find(await archiveOf(harmless)), [])
   assert.deepEqual(await find(await archiveOf(secrets), 'oci:image', 'x-inxt: { private-images: true }'), [])
+})
+
+test('images are encrypted on an open network, unless the Compose file says otherwise', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-image-'))
+  const file = join(folder.path, 'compose.yaml')
+  const [open, own] = [8453, privateChainIds.first]
+  for (const [options, chainId, expected] of [
+    ['{}', open, true],
+    ['{ private-images: false }', open, false],
+    ['{}', own, false],
+    ['{ private-images: true }', own, true],
+  ] as const) {
+    await writeWhole(file, `services: { web: { image: nginx, ports: ["80"] } }\nx-inxt: ${options}\n`)
+    const { compose } = withImageDefault(await readProject(file), { chainId })
+    assert.equal(compose.hasPrivateImages, expected, `${options} ${chainId}`)
+  }
 })

@@ -160,7 +160,7 @@ async function build(
 ): Promise<string> {
   const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
   if (!options.isPrivate && Object.keys(args).length > 0)
-    options.warn(`anyone can read the build arguments ${Object.keys(args).join(', ')} in the image`)
+    options.warn(`whoever can read the image can read its build arguments ${Object.keys(args).join(', ')}`)
   const output = await runTool(tool, [
     'build',
     '--quiet',

@@ -75,7 +75,7 @@ class Packer {
             file,
             folder,
             architecture,
-            isPrivate: compose.hasPrivateImages,
+            isPrivate: compose.hasPrivateImages === true,
             warn,
           }),
         )

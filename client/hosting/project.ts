@@ -7,6 +7,7 @@ import { asUtf8, fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { type ComposeApplication, readCompose } from '../../services/hosting/compose/compose-file.ts'
 import { composeBytesMax } from '../../services/hosting/compose/compose-yaml.ts'
 
@@ -36,4 +37,10 @@ export async function readProject(file: string): Promise<Project> {
 /** Returns the absolute form of a path that the Compose file `file` names. */
 export function pathBeside(file: string, path: string): string {
   return resolve(dirname(file), path.replace(/^~(?=\/|$)/, homedir))
+}
+
+/** Encrypts the images by default on an open network, where everybody could read them by their CID. */
+export function withImageDefault(project: Project, network: { readonly chainId: number }): Project {
+  const { hasPrivateImages = !isPrivateNetwork(network) } = project.compose
+  return { ...project, compose: { ...project.compose, hasPrivateImages } }
 }

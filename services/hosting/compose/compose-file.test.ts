@@ -42,7 +42,7 @@ x-inxt: { count: 2, count-max: 5, price-max: 3.5, countries: [DE, AT], bandwidth
       { MODE: 'test' },
     )
     assert.deepEqual(rest, {
-      hasPrivateImages: false,
+      hasPrivateImages: undefined,
       secretFiles: [],
       insertedValues: ['test'],
       lostIsolation: [],

@@ -26,7 +26,8 @@ export interface ComposeApplication
   readonly bytesPerS: number | undefined
   /** Architecture as images name it; undefined if the file sets no platform. */
   readonly architecture: string | undefined
-  readonly hasPrivateImages: boolean
+  /** Undefined for the default of the network. */
+  readonly hasPrivateImages: boolean | undefined
   /** Paths of the env files and secrets, as the file has them, also those of services that do not start. */
   readonly secretFiles?: readonly string[]
   /** Values substituted from the shell and from env files. */

@@ -61,7 +61,8 @@ export function readOptions(value: unknown, problems: string[]) {
   const waitForCopy = waitsForCopy.find(word => word === options['wait-for-copy'])
   check('wait-for-copy', waitForCopy !== undefined, `one of ${waitsForCopy.join(', ')}`)
   // Checked strictly, because a typo that counted as `false` would publish the images.
-  const hasPrivateImages = isOn(options['private-images'])
+  const hasPrivateImages =
+    options['private-images'] === undefined ? undefined : isOn(options['private-images'])
   for (const key of ['private-images', 'overlap'])
     check(key, isOn(options[key]) || /^(false|no|off|n)$/i.test(`${options[key]}`), 'true or false')
   const entrances = Object.entries(tableOf(options['entrances'])).map(([name, target]) => {
