@@ -7,9 +7,8 @@
 //   ├─ tunnelledService: a machine behind a router, after siteRules
 //   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ answerAsHome ─ siteRules ─ earlierFiles ──────────────┐
 //   ┌────────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ rulesAndSecurityHeaders ─ httpsRedirect ─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods
-//      ─ fileOrRedirect (or proxy/origin-pull.ts) ─ protectedFiles ─ chooseCompression ─ preconditions ─ serveRange
-//      ─ sendFile
+//   └─ rulesAndSecurityHeaders ─ httpsRedirect ─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods ─
+//      fileOrRedirect (or origin-pull.ts) ─ protectedFiles ─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).

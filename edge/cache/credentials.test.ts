@@ -7,7 +7,7 @@ import { createTestCache, readResponse, respond } from './testing-cache.ts'
 
 const lifetime: Field = ['Cache-Control', 'max-age=60']
 
-/** Returns whether two users share a response, whether a stranger gets a user's, and whether a user gets a stranger's. */
+/** Returns whether a response passes from user to user, from user to stranger, and from stranger to user. */
 async function sharing(name: string, head: Field[], path = '/account'): Promise<boolean[]> {
   const shares = async (first: Field[], second: Field[]): Promise<boolean> => {
     const { get, forwarded } = createTestCache(() => respond('page', ...head))

@@ -46,10 +46,12 @@ export function isMarkedPublic(fields: readonly Field[], { directives }: Freshne
   return directives.has('public') || directives.has('s-maxage') || forBrowsers.has('public')
 }
 
-const assetPath =
-  /^[^?]*\.(css|m?js|woff2?|[ot]tf|eot|a?png|jpe?g|gif|webp|avif|jxl|svgz?|ico|bmp|tiff?|mp4|m4[sv]|webm|mov|og[gv]|mkv|avi|ts)(\?|$)/i
-const assetType =
-  /^((image|font|video)\/|(text\/css|(text|application)\/(x-)?(java|ecma)script)\s*(;|$)|application\/((x-)?font-|vnd\.ms-fontobject))/i
+const mediaExtensions =
+  'a?png|jpe?g|gif|webp|avif|jxl|svgz?|ico|bmp|tiff?|mp4|m4[sv]|webm|mov|og[gv]|mkv|avi|ts'
+const assetPath = new RegExp(`^[^?]*\\.(css|m?js|woff2?|[ot]tf|eot|${mediaExtensions})(\\?|$)`, 'i')
+const codeTypes = 'text/css|(text|application)/(x-)?(java|ecma)script'
+const oldFontTypes = 'application/((x-)?font-|vnd\\.ms-fontobject)'
+const assetType = new RegExp(`^((image|font|video)/|${oldFontTypes}|(${codeTypes})\\s*(;|$))`, 'i')
 
 /**
  * Whether a response with a stated lifetime is the same for all users. An extension alone proves nothing, because many

@@ -20,7 +20,7 @@ const limitOfCounter = new Map<string, Limit>([
     'origin.unbuffered',
     {
       name: 'origin.bufferTotalBytesMax',
-      hint: 'Bodies were streamed, or refused if they had no length. Raise origin.bufferTotalBytesMax, or free disk space.',
+      hint: 'Bodies were streamed or refused. Raise origin.bufferTotalBytesMax, or free disk space.',
     },
   ],
   ['dns.tcp.refused', { name: 'dns.tcpConnectionsMax' }],

@@ -209,6 +209,17 @@ describe('certificates of a network', { skip }, () => {
     assert.ok(shownForOthers > 0, 'what the authority saw was shown by an edge that did not order')
   })
 
+  test('plain HTTP is redirected only at the host that has a certificate, and orders none', async () => {
+    const visit = async ({ address }: NetworkEdge, host: string): Promise<string> => {
+      const from = ['--interface', rootAddresses[0]!, '--resolve', `${host}:80:${address}`]
+      const words = ['-sS', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}', `http://${host}/?a`]
+      return (await namespace.run('curl', [...from, ...words])).stdout
+    }
+    for (const edge of network.edges)
+      assert.deepEqual([await visit(edge, apex), await visit(edge, www)], [`308 https://${apex}/?a`, '200 '])
+    assert.equal(await issued(), 1)
+  })
+
   test('a request without the signature of an edge gets no key', async () => {
     const giver = orderers.get(apex)!
     const [requested] = network.edges.filter(edge => edge !== giver) as [NetworkEdge]
