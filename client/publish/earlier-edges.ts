@@ -1,6 +1,7 @@
 // Stops a publication at edges that are too old for this release.
 
 import type { CID } from 'multiformats/cid'
+import { withoutFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
@@ -31,7 +32,8 @@ export async function checkReleases(
       override: '--allow-earlier-edges',
     })
   if (!allowsEarlierEdges && missingFeature(reports, 'https-redirect')) {
-    const bytes = await readSiteFile(blocks.get, root, proxyFileName, proxyFileBytesMax)
+    // A later step reports a version that cannot be read.
+    const bytes = await readSiteFile(blocks.get, root, proxyFileName, proxyFileBytesMax).catch(withoutFault)
     if (bytes && parseProxyFile(new TextDecoder().decode(bytes)).settings?.allowHttp !== undefined)
       requireFeature(reports, 'https-redirect', {
         code: 'publish/unsupported',
