@@ -64,8 +64,8 @@ export async function findFolderVolumes(
       ? 'If the service only reads the file, add :ro. To keep what it writes, move the file into a folder, mount ' +
         `that, and set x-inxt: { folders: { FOLDER: volume } }. ` +
         `With { ${path}: copy }, what it writes is thrown away.`
-      : `If the service only reads the folder, add :ro. x-inxt: { folders: { ${path}: volume } } keeps what it writes, ` +
-        'in a volume that begins with your files. With "copy" in place of "volume", what it writes is thrown away.',
+      : `If the service only reads the folder, add :ro. x-inxt: { folders: { ${path}: volume } } keeps what it ` +
+        'writes, in a volume that begins with your files. With "copy" in place of "volume", what it writes is thrown away.',
   })
 }
 
