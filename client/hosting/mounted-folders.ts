@@ -65,7 +65,8 @@ export async function findFolderVolumes(
         `that, and set x-inxt: { folders: { FOLDER: volume } }. ` +
         `With { ${path}: copy }, what it writes is thrown away.`
       : `If the service only reads the folder, add :ro. x-inxt: { folders: { ${path}: volume } } keeps what it ` +
-        'writes, in a volume that begins with your files. With "copy" in place of "volume", what it writes is thrown away.',
+        'writes, in a volume that begins with your files. ' +
+        'With "copy" in place of "volume", what it writes is thrown away.',
   })
 }
 
