@@ -189,6 +189,7 @@ function writing(command: Command): Command {
     .option('--backup', 'return this server only while all others fail', false)
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
     .option('--family <version>', 'limit an ALIAS to the addresses of IPv4 or IPv6: 4 or 6', addressFamily)
+    .option(...dropMxOption)
 }
 
 function addDns(domain: Command): void {

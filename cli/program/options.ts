@@ -168,7 +168,7 @@ export function onEdge(command: Command): Command {
     .option(...repeatable('--set <name=value>', 'one setting'))
 }
 
-export const dropMxOption = ['--drop-mx', 'continue even if a name loses its MX records', false] as const
+export const dropMxOption = ['--drop-mx', 'continue even if a name loses its mail server', false] as const
 
 export const newKeyOption = [
   '--new-key',
