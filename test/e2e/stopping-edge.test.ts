@@ -107,6 +107,11 @@ describe('an edge that stops', { skip: toolsMissing('bwrap') }, () => {
     })
     await running.start(['edge.shutdownDelayMs=600000'])
     await allServe(await devnet.network())
+    // It was down when the sites chose their edges.
+    for (const site of ['shop', 'keyed', 'front']) await type('unused', `trust ${site} --edges all`)
+    await until('it can read the address of the origin', 60_000, () =>
+      ask(leaver, 'GET', '/direct', undefined, 'front.inxt').catch(() => undefined),
+    )
     // The edge that stops leads the stores.
     for (const kind of Object.keys(sizes)) await ask(leaver, 'PUT', `/${kind}/earlier`, 'earlier')
     let round = 0
