@@ -259,6 +259,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
       'publish',
       await writeSite({ name: 'proxied', files }, network.folder),
       'proxied',
+      '--edges=all',
       '--yes',
     ])
     refused = careless.plan.address

@@ -175,7 +175,7 @@ function carryOut(
   })
 }
 
-/** The zone of a subdomain may have the mail server. The chain lists these zones, so it is read only before a refusal. */
+/** A subdomain's zone may have the mail server. The chain lists these zones, so it is read only before a refusal. */
 async function requireMailAfter(session: DomainSession, draft: Draft): Promise<void> {
   const { domain, network } = session
   const [before, after] = [draft.log.recordSets(), draft.recordSets()]

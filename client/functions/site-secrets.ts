@@ -82,8 +82,8 @@ export async function listSecrets(
 }
 
 /**
- * Sets or replaces secrets. On an open network, the site must have trusted edges, or get them now. Faults: input/invalid,
- * input/declined, access/denied, name/taken, secret/refused, net/unreachable.
+ * Sets or replaces secrets. On an open network, the site must have trusted edges, or get them now. Faults:
+ * input/invalid, input/declined, access/denied, name/taken, secret/refused, net/unreachable.
  */
 export async function setSecrets(request: SetSecretsRequest): Promise<void> {
   const given = Object.entries(request.values)

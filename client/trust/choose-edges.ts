@@ -22,6 +22,8 @@ export interface TrustChoice {
 
 const describeEdge = ({ addresses, owner }: RegisteredEdge): string => `${addresses[0]} (operator ${owner})`
 
+const isOnThisMachine = ({ addresses }: RegisteredEdge): boolean => addresses[0]?.startsWith('127.') === true
+
 /** Without `edges`, proposes today's. Faults: input/invalid, input/declined, edge/failed, net/unreachable, chain/*. */
 export async function chooseEdges(chain: OpenChain, name: string, choice: TrustChoice): Promise<string[]> {
   const named = choice.edges === undefined ? 'all' : parseAdmission(choice.edges)
@@ -30,9 +32,7 @@ export async function chooseEdges(chain: OpenChain, name: string, choice: TrustC
     throw new Fault('input/invalid', `${name} can trust ${trustedEdgesMax} edges, not ${edges.length}`, {
       hint: 'Name fewer with --edges ADDRESS,ADDRESS. `inxt status` lists the edges.',
     })
-  // Loopback addresses are on this machine, as those of a devnet are.
-  const areOwn = edges.every(({ addresses }) => addresses[0]?.startsWith('127.'))
-  if (choice.edges === undefined && !areOwn) await requireConsent(name, edges, choice)
+  if (choice.edges === undefined && !edges.every(isOnThisMachine)) await requireConsent(name, edges, choice)
   return edges.map(({ peerKey }) => peerKey).sort()
 }
 
@@ -40,7 +40,7 @@ async function requireConsent(name: string, edges: readonly RegisteredEdge[], { 
   const meaning =
     'Their operators can read its secrets, code, stored data and protected files, and get the keys of its domains.'
   const details = [`${name} needs edges that you trust. ${meaning}`, ...edges.map(describeEdge)]
-  const text = `Trust ${edges.length === 1 ? 'this edge' : `these ${counted(edges.length, 'edge')}`}, and none that joins later?`
+  const text = `Trust ${counted(edges.length, 'edge')}, and none that joins later?`
   if (await ask?.({ kind: 'consent', details, text, needsPerson: true })) return
   const addresses = edges.map(({ addresses }) => addresses[0]).join(',')
   throw new Fault('input/declined', `${name} needs a list of trusted edges`, {
@@ -54,6 +54,8 @@ async function requireConsent(name: string, edges: readonly RegisteredEdge[], { 
 /** An edge without lists would pass secrets on to all others, so it is left out. */
 async function todaysEdges(chain: OpenChain): Promise<RegisteredEdge[]> {
   const registered = await countedEdges(chain)
+  // An edge of a devnet may be stopped for an experiment.
+  if (registered.length > 0 && registered.every(isOnThisMachine)) return [...registered]
   const reports = await readFeatures(registered.map(endpointOf))
   const able = registered.filter((_, i) => hasFeature(reports[i]!.status ?? { version: '' }, 'trusted-edges'))
   const keys = await RegisteredKeys.read(chain, [...new Set(able.map(({ addresses }) => addresses[0]!))])

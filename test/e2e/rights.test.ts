@@ -16,13 +16,15 @@ import { outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { type Caller, Callers } from '../rights/callers.ts'
 import { type Place, tryProtocol, tryRoute, tryWithKey } from '../rights/requests.ts'
-import { administratorPaths } from '../rights/routes.ts'
+import { administratorPaths, otherPaths } from '../rights/routes.ts'
 import { type Command, commandOf, type Right, rights } from '../rights/table.ts'
 import { toolsMissing } from '../tools.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 const triesAll = process.env['INXT_RIGHTS'] === 'all'
-const routes = (await apiTables()).flatMap(table => table.routes)
+const routes = (await apiTables())
+  .flatMap(table => table.routes)
+  .filter(({ path }) => !otherPaths['only in open networks'].includes(path))
 
 /** A refusal names its cause. */
 const refusal = new RegExp(

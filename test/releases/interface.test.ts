@@ -17,6 +17,8 @@ const backupFolder = 'edge upgrade --backup-folder<>="/var/backups/inxt"'
 const shutdownDelay = 'edge.shutdownDelayMs=95000'
 /** Connections stay open for longer, unless memory or descriptors are short. */
 const keepAlive = 'http.keepAliveMs=75000'
+/** A full store evicted locks and sessions. */
+const noEviction = 'redis.evictionPolicy=noeviction'
 
 /** Differences that break no script, each with its reason. */
 const accepted: Readonly<Record<string, readonly string[]>> = {
@@ -33,11 +35,19 @@ const accepted: Readonly<Record<string, readonly string[]>> = {
     keepAlive,
     'cache.heuristicPercent=0',
     'functions.processesMax=64',
+    noEviction,
   ],
-  '0.5.0 settings': [shutdownDelay, 'http.headBytesMax=81920', keepAlive, 'cache.heuristicPercent=0'],
-  '0.6.0 settings': [shutdownDelay, keepAlive, 'cache.heuristicPercent=0'],
-  '0.7.0 settings': [shutdownDelay, keepAlive, 'cache.heuristicPercent=0'],
-  '0.8.0 settings': [shutdownDelay, keepAlive],
+  '0.5.0 settings': [
+    shutdownDelay,
+    'http.headBytesMax=81920',
+    keepAlive,
+    'cache.heuristicPercent=0',
+    noEviction,
+  ],
+  '0.6.0 settings': [shutdownDelay, keepAlive, 'cache.heuristicPercent=0', noEviction],
+  '0.7.0 settings': [shutdownDelay, keepAlive, 'cache.heuristicPercent=0', noEviction],
+  '0.8.0 settings': [shutdownDelay, keepAlive, noEviction],
+  '0.9.0 settings': [noEviction],
 }
 
 /** The arguments of commands that accept only certain words. */

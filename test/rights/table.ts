@@ -317,6 +317,7 @@ export const otherCommands = {
     'network show',
   ],
   'These are for open networks.': [
+    'trust',
     'name renew',
     'name transfer',
     'name hand-over',

@@ -36,7 +36,7 @@ const commands: readonly (readonly [command: string, shown?: string])[] = [
   [`why SITE.${suffix}`],
   ['name show SITE', 'SITE'],
   ['name renew SITE --yes'],
-  ['domain claim SITE.com SITE --yes'],
+  ['domain claim SITE.com SITE --edges all --yes'],
   ['domain list', 'SITE.com'],
   ['domain release SITE.com --yes'],
   ['key deploy new SITE --yes'],

@@ -173,7 +173,10 @@ describe('a year of an open network', () => {
     )
     await world.type('publisher', 'name register mysite --years 2 --network open --yes')
     await publish('publisher', 'mysite', 'first')
-    const claimed = await world.type('publisher', 'domain claim example.com mysite --network open --yes')
+    const claimed = await world.type(
+      'publisher',
+      'domain claim example.com mysite --edges all --network open --yes',
+    )
     await world.delegateDomain(delegationIn(claimed))
     await visitorIsServed('first', hosts, 180_000)
   })
