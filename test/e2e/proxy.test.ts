@@ -269,8 +269,8 @@ describe('a site that is nothing but its origin', () => {
       assert.match(`${car.body}`, /public start page/)
       return `${car.body}`
     }
-    const visit = async (path: string, headers = {}, host = 'office.inxt'): Promise<string> => {
-      const to = { scheme: 'https', rejectUnauthorized: false, host, path, headers } as const
+    const visit = async (path: string, headers = {}): Promise<string> => {
+      const to = { scheme: 'https', rejectUnauthorized: false, host: 'office.inxt', path, headers } as const
       const pages = await Promise.all(
         edges.map(one => loadPage({ ...to, address: one.address, port: one.httpsPort })),
       )
@@ -330,6 +330,27 @@ describe('a site that is nothing but its origin', () => {
     const read = await commands.run(['proxy', 'office', '--json', '--data', shared.data], laptop)
     assert.partialDeepStrictEqual(JSON.parse(outputOf(read)), { origins: [origin], isEditable: false })
     assert.equal((await run('rule', 'list', 'office')).stderr, '')
+
+    // Passing the rules of the site opens no file that a function guards.
+    await mkdir(join(site, 'functions/members'), { recursive: true })
+    await mkdir(join(site, 'members'))
+    await write('_functions.json', '{}')
+    await write(
+      'functions/members/_middleware.js',
+      'export const onRequest = () => new Response("", { status: 403 })',
+    )
+    await write(
+      'functions/report.js',
+      'export const onRequest = ({ env, request }) => env.ASSETS.fetch(new URL("/staff/salaries.csv", request.url))',
+    )
+    await write('members/list.txt', 'list of members')
+    await write('_redirects', '/side /members/list.txt 200')
+    const withCode = await commands.run(['publish', site, 'office', '--json', '--data', shared.data], laptop)
+    assert.doesNotMatch(await blocksOf(JSON.parse(outputOf(withCode))), /salaries|minutes|list of members/)
+    assert.equal(await visit('/side', { authorization }), '404')
+    assert.equal(await visit('/report'), 'second salaries')
+    assert.equal(await visit('/staff/salaries.csv', { authorization }), 'second salaries')
+
     const back = `rollback office ${plain.root}`
     assert.match((await errorOf(back)).message, /in plain text.*\/staff\/salaries\.csv/)
     await json(...back.split(' '), '--weaken-protection')
