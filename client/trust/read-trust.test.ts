@@ -9,7 +9,8 @@ const accountOf = (key: string): string => signerOfText('', signText(key, ''))!
 const owner = accountOf(ownerKey)
 const rights = {
   record: { owner },
-  refusal: (account: string) => (account === owner ? undefined : 'no right'),
+  refusal: (account: string, _: string, scopes: readonly string[] = []) =>
+    account === owner || scopes.includes('secrets') ? undefined : 'no right',
 }
 
 function signed(edges: string, at: number, key = ownerKey, of = owner) {
@@ -32,3 +33,12 @@ const rows: [what: string, answers: Parameters<typeof trustIn>[0], keys: string 
 ]
 for (const [what, answers, keys] of rows)
   test(what, () => assert.equal(trustIn(answers, 'shop', 'test', rights)?.keys.join(''), keys))
+
+test('an edge that denies a list cannot make a script sign a new one', () => {
+  assert.equal(
+    trustIn([{}, ofFormer], 'shop', 'test', rights, ['secrets'])?.keys.join(''),
+    'x',
+    'a deploy key',
+  )
+  assert.throws(() => trustIn([{}, ofFormer], 'shop', 'test', rights), /the edges disagree/)
+})

@@ -5,9 +5,10 @@ import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import type { Scope } from '../../registry-contract/signed/access-rules.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { type TrustList, trustApi, trustText } from '../../services/trust/api.ts'
-import { readRights, type SiteRights } from '../access/rights.ts'
+import { readRights, type SiteRights, scopesOf } from '../access/rights.ts'
 import { graceMs, withGrace } from '../domains/ask-with-grace.ts'
 import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
@@ -34,38 +35,56 @@ export async function readTrust(
   const rights = await readRights(chain, name)
   if (rights.isFree) return undefined
   await using channel = await PrivateEdges.open(chain)
+  const network = networkIdOf(chain.addresses)
   const answers: Answer[] = []
+  const hasProof = ({ list }: Answer): boolean =>
+    list !== undefined && isSigned(list, name, network) && rights.refusal(list.by, 'secrets') === undefined
   await withGrace(
     edges.slice(0, askedMax),
-    signal => setTimeout(graceMs, undefined, { signal }).catch(() => {}),
+    // Otherwise the nearest edge could decide alone, by answering first.
+    signal => setTimeout(answers.some(hasProof) ? graceMs : timeoutMs, undefined, { signal }).catch(() => {}),
     async (edge, signal) => {
       const call = { params: { name }, timeoutMs, signal }
       answers.push(await callEdge(channel.encrypted(edge), trustApi.read, call))
     },
   )
-  if (answers.length > 0) return trustIn(answers, name, networkIdOf(chain.addresses), rights)
+  const { delegate } = rights.record
+  const scopes = answers.some(({ list }) => list?.by === delegate)
+    ? await scopesOf(chain, name, delegate)
+    : []
+  if (answers.length > 0) return trustIn(answers, name, network, rights, scopes)
   requireFeature(await readFeatures(edges), 'trusted-edges')
   throw new Fault('net/unreachable', `no edge says which edges ${name} trusts`)
 }
 
+const isSigned = (list: TrustList, name: string, network: string): boolean =>
+  signerOfText(trustText(network, name, list), list.signature) === list.by
+
 /**
  * A signature proves a list while its signer has the right. Anything else counts only as far as all edges agree, so
- * one honest answer keeps an edge from adding itself.
+ * one honest answer keeps an edge from adding itself. `scopes` are those of the deploy key. Fault edge/failed.
  */
 export function trustIn(
   answers: readonly Answer[],
   name: string,
   network: string,
   { record, refusal }: Pick<SiteRights, 'refusal'> & { readonly record: { readonly owner: string } },
+  scopes: readonly Scope[] = [],
 ): Trust | undefined {
   const isProven = (list: TrustList): boolean =>
-    list.owner === record.owner.toLowerCase() &&
-    signerOfText(trustText(network, name, list), list.signature) === list.by &&
-    (refusal(list.by, 'secrets', []) === undefined ||
-      answers.every(other => other.list?.signature === list.signature))
-  const lists = answers.flatMap(({ list }) => list ?? [])
+    refusal(list.by, 'secrets', scopes) === undefined ||
+    answers.every(other => other.list?.signature === list.signature)
+  const lists = answers
+    .flatMap(({ list }) => list ?? [])
+    .filter(list => list.owner === record.owner.toLowerCase() && isSigned(list, name, network))
   const latest = lists.toSorted((a, b) => b.at - a.at).find(isProven)
   if (latest !== undefined) return { keys: latest.edges, at: latest.at }
+  // Taken for a site without a list, it would get all of today's edges from the next script with `--edges all`.
+  if (lists.length > 0)
+    throw new Fault('edge/failed', `the edges disagree about which of them ${name} trusts`, {
+      meaning: 'Some have a list whose signer does not have the right to it today.',
+      hint: `Sign the list again: inxt trust ${name} --edges LIST`,
+    })
   const keys = answers[0]?.inherited?.filter(key =>
     answers.every(({ inherited }) => inherited?.includes(key)),
   )
