@@ -11,6 +11,7 @@ import { listEdges } from '../edges/registry-from-edges.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { chooseEdges, type TrustChoice } from './choose-edges.ts'
+import { requireSignersKept } from './keep-signers.ts'
 import { readTrust } from './read-trust.ts'
 import { storeTrust } from './store-trust.ts'
 
@@ -47,6 +48,7 @@ export async function planTrust(chain: OpenChain, request: TrustRequest, name: s
   }
   await requireChooser(chain, name)
   const keys = await chooseEdges(chain, name, request)
+  if (trust !== undefined) await requireSignersKept(chain, name, keys)
   const store = async (): Promise<void> => {
     await storeTrust(chain, name, keys, trust)
     remember(keys)

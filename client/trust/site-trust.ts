@@ -1,6 +1,6 @@
 // Shows and replaces the trusted edges of a site of an open network.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readRights } from '../access/rights.ts'
@@ -10,6 +10,7 @@ import { labelOf } from '../operations/signed-request.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { chooseEdges, type TrustChoice } from './choose-edges.ts'
+import { requireSignersKept } from './keep-signers.ts'
 import { readTrust } from './read-trust.ts'
 import { requireChooser } from './require-trust.ts'
 import { storeTrust } from './store-trust.ts'
@@ -43,11 +44,16 @@ export async function trustedEdges(request: TrustedEdgesRequest): Promise<Truste
     throw new Fault('input/invalid', `the name ${name} is not registered`, {
       hint: 'For a new site, add --edges to `inxt publish`.',
     })
-  const before = await readTrust(chain, request.network.edges, name)
+  const before = await readTrust(chain, request.network.edges, name).catch(error => {
+    // A new list ends a disagreement of the edges.
+    if (request.edges === undefined || !isFault(error, 'edge/failed')) throw error
+    return undefined
+  })
   let keys = before?.keys ?? []
   if (request.edges !== undefined) {
     await requireChooser(chain, name)
     keys = await chooseEdges(chain, name, request)
+    if (before !== undefined) await requireSignersKept(chain, name, keys)
     const silent = await storeTrust(chain, name, keys, before)
     if (silent.length > 0) onWarning?.(`The list is not confirmed by ${listed(silent)} yet.`)
     if (before !== undefined && (before.at === undefined || before.keys.some(key => !keys.includes(key))))

@@ -437,6 +437,28 @@ test('a secret goes to the edges with the admitted keys, whoever has their forme
   assert.deepEqual(await lists(), { lists: [{ ...list, gone: [], hasAddresses: true, isOutdated: false }] })
 })
 
+test('an edge that is no longer admitted hands a secret to its successor, and stops using it', async t => {
+  const { start, passUntil } = await createNetwork(t)
+  const [former, successor, other] = [await start(1), await start(2), await start(3)]
+  await passUntil('all have compared their logs', () =>
+    [former, successor, other].every(e => e.hasCaughtUp()),
+  )
+  const secret = Buffer.alloc(32, 7)
+  const { by: id } = keyAuthor(secret)
+  const hasSecret = (edge: typeof former): boolean => edge.zones.secrets.tsigKeys(edge.log()).has(id)
+  await former.add('mail A 192.0.2.25', draft => {
+    const { self: peer, seal } = former.host.peers
+    const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
+    draft.extras.edges = ['192.0.2.1']
+    draft.extras.grant = { id, name: 'router', names: ['home'], types: ['A'], boxes: [{ peer, box }] }
+  })
+  await former.add('new A 192.0.2.11', draft => {
+    draft.extras.edges = ['192.0.2.2']
+  })
+  await passUntil('the successor has the secret', () => hasSecret(successor))
+  assert.deepEqual([hasSecret(former), hasSecret(other)], [false, false])
+})
+
 test('a change switches only the hosts that lead to another server now', async t => {
   const { one } = await createTeamNetwork(t)
   for (const line of [

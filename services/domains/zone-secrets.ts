@@ -9,7 +9,7 @@ import * as v from 'valibot'
 import { toHex } from '../../base/bytes.ts'
 import type { ListableEdge } from '../../base/edge-list.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { shuffle } from '../../base/random.ts'
+import { sample } from '../../base/random.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
@@ -25,7 +25,7 @@ import type { ChangeLogs, Claimant } from './change-logs.ts'
 
 const request = v.object({ domain: v.string(), owner: v.string(), id: v.string() })
 const response = v.object({ secret: v.string() })
-/** Admitted edges queried per attempt. */
+/** Edges of each kind that one attempt asks. */
 const askedMax = 3
 
 export interface UpdateKey extends TsigKey {
@@ -61,7 +61,8 @@ export class ZoneSecrets {
         const log = logs.find(asked)
         const caller = host.peers.members().find(({ peer }) => peer === from)
         const wanted = log && secretsOf(log).find(({ id }) => id === asked.id)
-        const secret = wanted && caller && this.#logs.admits(log, caller) ? this.#get(log, wanted) : undefined
+        const secret =
+          wanted && caller && this.#logs.admits(log, caller) ? this.#held(log, wanted) : undefined
         if (secret === undefined)
           throw new Fault('access/denied', `no secret of ${asked.domain} is for this edge`)
         return { secret: Buffer.from(secret).toString('base64') }
@@ -131,7 +132,7 @@ export class ZoneSecrets {
   async fetchMissing(log: ChangeLog): Promise<boolean> {
     if (!this.#isAdmitted(log)) return false
     const missing = secretsOf(log).filter(wanted => this.#get(log, wanted) === undefined)
-    const results = await Promise.all(missing.map(({ id }) => this.#fetch(log, id)))
+    const results = await Promise.all(missing.map(wanted => this.#fetch(log, wanted)))
     for (const wanted of secretsOf(log)) await this.#write(log, wanted).catch(withoutFault)
     return results.includes(true)
   }
@@ -147,13 +148,15 @@ export class ZoneSecrets {
     return boxes.some(({ peer }) => peer === this.#host.peers.self) || this.#written.has(nameOf(log, id))
   }
 
-  async #fetch(log: ChangeLog, id: string): Promise<boolean> {
+  async #fetch(log: ChangeLog, { id, boxes }: Secret): Promise<boolean> {
     const { domain, owner } = log.id
-    const self = this.#host.peers.self
-    const admitted = this.#host.peers
-      .members()
-      .filter(edge => edge.peer !== self && this.#logs.admits(log, edge))
-    for (const { peer } of shuffle(this.#host.random, admitted).slice(0, askedMax)) {
+    const { peers, random } = this.#host
+    const others = peers.members().filter(({ peer }) => peer !== peers.self)
+    const admitted = others.filter(edge => this.#logs.admits(log, edge))
+    // After the site has got other trusted edges, only the former ones have the secret.
+    const recipients = others.filter(edge => boxes.some(({ peer }) => peer === edge.peer))
+    const asked = [admitted, recipients, others].flatMap(edges => sample(random, edges, askedMax))
+    for (const { peer } of new Set(asked)) {
       const answer = await this.#ask(peer, { domain, owner, id }).catch(withoutFault)
       const secret = answer && Buffer.from(answer.secret, 'base64')
       if (secret === undefined || !isSecretOf(log, id, secret)) continue
@@ -167,11 +170,15 @@ export class ZoneSecrets {
     return this.#logs.admits(log, ownEdge(this.#host))
   }
 
-  #get(log: ChangeLog, { id, boxes }: Secret): Uint8Array | undefined {
+  #get(log: ChangeLog, wanted: Secret): Uint8Array | undefined {
+    return this.#isAdmitted(log) ? this.#held(log, wanted) : undefined
+  }
+
+  #held(log: ChangeLog, { id, boxes }: Secret): Uint8Array | undefined {
     const name = nameOf(log, id)
     const own = boxes.find(({ peer }) => peer === this.#host.peers.self)
     if (own !== undefined && !this.#secrets.has(name)) this.#secrets.set(name, this.#open(log, id, own.box))
-    return (this.#isAdmitted(log) && this.#secrets.get(name)) || undefined
+    return this.#secrets.get(name) ?? undefined
   }
 
   #open(log: ChangeLog, id: string, box: string): Uint8Array | null {
