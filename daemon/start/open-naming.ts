@@ -140,10 +140,16 @@ export async function openNaming(
       const label = domains.labelOf(name)
       if (label !== undefined) return trust?.keysOf(label)
       const site = labelBelow(suffix, name)
-      return site === undefined ? undefined : admission.trusted?.keysOf(site)
+      if (site === undefined || admission.trusted === undefined) return undefined
+      // Only its version shows that a site needs no trust, and this edge may have had no DNS query for it.
+      admission.readPolicy(site)
+      return admission.trusted.keysOf(site)
     },
+    awaitAdmission: admission.trusted && (name => admission.awaitPolicy(labelBelow(suffix, name) ?? '')),
     switchedHosts: proposal => domainZones.switchedHosts(proposal),
-    isZoneLoading: name => !domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined,
+    isZoneLoading: name =>
+      (!domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined) ||
+      admission.policies.isReading(labelBelow(suffix, name) ?? ''),
   })
   const privacy = openPrivacy({
     siteBytesMax: context.settings['content.siteBytesMax'],

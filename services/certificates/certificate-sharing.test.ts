@@ -111,3 +111,18 @@ test('the response to an earlier edge is sealed for it, and signed with the time
   assert.ok(createVerify()(publicKeyOf(giver.peer), signed, Buffer.from(proof, 'base64url')))
   assert.equal(fromUtf8(openSealedBox(Buffer.from(letter, 'base64url'), asker.key, host)), 'chain and key')
 })
+
+test('an edge reads the version of a site before it refuses the certificate', async () => {
+  const { id: peer } = await freshIdentity()
+  const open = new Set<string>()
+  const sharing = new CertificateSharing({
+    mayHave: name => open.has(name),
+    awaitAdmission: async () => void open.add(host),
+    date: Date.now,
+    meter: createMeter(),
+    perHourMax: 3,
+    find: async () => utf8('chain and key'),
+  })
+  assert.equal(fromUtf8(await sharing.give(host, peer)), 'chain and key')
+  await assert.rejects(sharing.give('private.example', peer), refused)
+})

@@ -15,6 +15,8 @@ export interface SharedCertificate {
 export interface SharingOptions {
   /** Whether `peer` is a live registered edge that DNS may name for `host`. */
   readonly mayHave: (host: string, peer: PeerId) => boolean
+  /** Waits until this edge has read what `mayHave` depends on. */
+  readonly awaitAdmission?: ((host: string) => Promise<void>) | undefined
   /** Returns the chain and the key as JSON. It may order the certificate. */
   readonly find: (host: string) => Promise<Uint8Array | undefined>
   readonly perHourMax: number
@@ -38,11 +40,12 @@ export class CertificateSharing {
 
   /** The caller has proved that `peer` asks. Fault certificate/refused. */
   async give(host: string, peer: PeerId): Promise<Uint8Array> {
-    const { mayHave, find, meter, date } = this.#options
+    const { mayHave, awaitAdmission, find, meter, date } = this.#options
     let undo = (): void => {}
     try {
+      if (!mayHave(host, peer)) await awaitAdmission?.(host)
       if (!mayHave(host, peer)) throw refusal(host, peer, 'DNS does not list it for this host')
-      // The request counts before the first wait, because parallel requests would otherwise exceed the quota.
+      // The request counts before the look-up, because parallel requests would otherwise exceed the quota.
       undo = this.#count(host, peer)
       const text = await find(host)
       if (text === undefined) throw new Fault('certificate/refused', `there is no certificate for ${host}`)

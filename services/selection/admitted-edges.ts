@@ -28,7 +28,7 @@ export interface Admission extends Pick<Reputation, 'standings'>, Pick<Parts, 'c
   readonly admittedTo: AdmittedTo
   readonly named: NamedEdges
   readonly prices: EdgePrices
-  readonly policies: Pick<SitePolicies, 'onRead'>
+  readonly policies: Pick<SitePolicies, 'onRead' | 'isReading'>
   /** Returns the policy that was read last, with the site's trusted edges. It reads nothing. */
   readonly knownPolicy: (label: string) => KnownPolicy | undefined
   /** Undefined in a private network. */

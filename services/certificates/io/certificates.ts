@@ -63,7 +63,8 @@ export interface CertificateSources {
   /** Whether the owner's zone for a host is not served yet. */
   readonly isPending: (host: string) => boolean
   readonly trustedKeysOf: HostRulesOptions['trustedKeysOf']
-  /** Whether this edge has just started, and may still lack the records of a host's domain. */
+  readonly awaitAdmission: SharingOptions['awaitAdmission']
+  /** Whether this edge is still fetching the records of a host's domain, or the version of its site. */
   readonly isZoneLoading: (host: string) => boolean
 }
 
@@ -198,6 +199,7 @@ async function openAuthority(
     challenges,
     isPending,
     isZoneLoading,
+    awaitAdmission,
     isPrivate,
     mayBeTestRestore,
     namedFor,
@@ -222,6 +224,7 @@ async function openAuthority(
     date: Date.now,
     meter,
     mayHave: createKeyAuthorization(edgesOf, isPending),
+    awaitAdmission,
     async find(host) {
       await exposedKeys.beforeSharing(host)
       return issuer.share(host, manager, shareWaitMs)
