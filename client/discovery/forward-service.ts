@@ -28,6 +28,7 @@ import {
   type Opened,
   openFor,
 } from './registration-steps.ts'
+import { type FindCarrier, trustedCarriers } from './trusted-carriers.ts'
 
 export interface ForwardRequest extends Omit<OfferRequest, 'port'> {
   /** Port that the service listens on. Required unless `socket` is given. */
@@ -84,8 +85,13 @@ export async function forwardService(request: ForwardRequest): Promise<void> {
     throw new Fault('input/invalid', `--restart-wait must be ${restartWaitMsMax / 1000}s or less`)
   const local = localEndOf(request)
   const opened = await openFor(request)
+  const isOrigin = typeOf(request.type) === originType
+  if (isOrigin) await opened.registrar.admit(opened.domain)
+  const findCarrier = isOrigin ? await trustedCarriers(request, opened.domain) : undefined
+  const nearest = (await findCarrier?.(opened.edges, opened.domain)) ?? opened.nearest
   if (request.signal.aborted) return
-  await new Tunnel(name, `${label}.${opened.domain}`, request, opened, local).run()
+  const way = { ...opened, nearest, findCarrier: findCarrier ?? nearestEdge }
+  await new Tunnel(name, `${label}.${opened.domain}`, request, way, local).run()
 }
 
 function localAddressOf({ host, port, socket }: ForwardRequest): ServiceAddress {
@@ -107,12 +113,13 @@ function localEndOf(request: ForwardRequest) {
 }
 
 type LocalEnd = ReturnType<typeof localEndOf>
+type Way = Opened & { readonly findCarrier: FindCarrier }
 
 class Tunnel {
   readonly #name: string
   readonly #host: string
   readonly #request: ForwardRequest
-  readonly #opened: Opened
+  readonly #opened: Way
   readonly #local: LocalEnd
   readonly #kind: ServiceKind
   /** Undefined for a web server, which shares the edges' ports. */
@@ -130,7 +137,7 @@ class Tunnel {
   #isShown = false
   #failure: string | undefined
 
-  constructor(name: string, host: string, request: ForwardRequest, opened: Opened, local: LocalEnd) {
+  constructor(name: string, host: string, request: ForwardRequest, opened: Way, local: LocalEnd) {
     this.#name = name
     this.#host = host
     this.#request = request
@@ -172,7 +179,8 @@ class Tunnel {
     const fresh = free.filter(
       ({ address }) => performance.now() > (this.#lostAt.get(address) ?? -avoidMs) + avoidMs,
     )
-    const nearestOf = (asked: NetworkEdge[]) => nearestEdge(asked, this.#kind.domain).catch(withoutFault)
+    const nearestOf = (asked: NetworkEdge[]) =>
+      this.#opened.findCarrier(asked, this.#kind.domain).catch(withoutFault)
     // The edges that were never lost may all be down.
     return (await nearestOf(fresh)) ?? (this.#carrying.size === 0 ? nearestOf(free) : undefined)
   }
