@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import type { ListFlag } from '../../client/rules/typed-rule.ts'
 import { durationMs } from '../commands/discovery/parse-duration.ts'
-import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
+import { collect, example, onChain, trustOption, wholeNumber, withWallet } from './options.ts'
 import { siteArg } from './publish.ts'
 
 const rules = () => import('../commands/rules/rule.ts')
@@ -86,6 +86,7 @@ export function addRules(program: Command): void {
     .option('--expires <duration>', 'expire the rule after this time, such as 30m, 2h or 7d', durationMs)
     .option('--note <text>', 'reason for the rule, for `inxt rule list`')
     .option('--allow-earlier-edges', 'add the rule even if edges of an earlier release ignore it', false)
+    .option(...trustOption)
     .option(...skipTrialOption)
     .option(...yesOption)
 

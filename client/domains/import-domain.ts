@@ -224,6 +224,9 @@ export async function storeImport(
     request.onWarning?.(text)
   }
   const edges = await admissionOf(session, request.edges, warn)
+  const { label } = await session.claim()
+  if (sets.some(({ type, entries }) => type === 'SITE' && entries[0]!.data === label))
+    await session.requireTrust(label!)
   const isToSign =
     !zone.log.settings.signing || !zone.log.hasZone
       ? await wantsSigning(session, parent, edges !== undefined, request)

@@ -49,6 +49,25 @@ export function trustedMachines(
   })
 }
 
+/** A machine that has the volumes stays in the list, so it would get the key of the new version. Fault app/failed. */
+export function requireTrustedHolders(
+  peers: readonly string[],
+  { name, trusted }: Parameters<typeof trustedMachines>[1],
+): void {
+  const others = peers.map(keyOfPeer).filter(key => trusted?.includes(key) === false)
+  if (others.length === 0) return
+  throw new Fault(
+    'app/failed',
+    `${name} has volumes at an edge that it does not trust: ${others.join(', ')}`,
+    {
+      meaning: 'That edge would get the new version and its variables. Nothing was changed.',
+      hint:
+        'Save the volumes with `inxt app volume export`, run `inxt app remove`, deploy, and import them. ' +
+        'If the edge is down, add --drop-silent-machines instead.',
+    },
+  )
+}
+
 /** The machines that fit, nearest first. Spare ones replace machines that vanish. Fault input/invalid. */
 export function chooseMachines(
   all: readonly Machine[],

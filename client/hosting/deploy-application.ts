@@ -54,6 +54,7 @@ import {
   chooseMachines,
   findMachines,
   machinesText,
+  requireTrustedHolders,
   trustedMachines,
   volumeEpochAfter,
   withData,
@@ -309,6 +310,7 @@ class Deployment {
     const continued = this.#choice.isMove ? undefined : before
     const isInCluster = hasVolumes && isCluster(chosen[0]!)
     const machines = withData(isInCluster ? undefined : continued, chosen, dropSilentMachines)
+    requireTrustedHolders(machines, this.#request)
     if (hasVolumes && !isInCluster && machines.length < 3)
       this.#remark(
         'warning',

@@ -9,6 +9,7 @@ import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { isInForce, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
+import type { TrustChoice } from '../trust/choose-edges.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
 import {
   confirmWeakening,
@@ -55,7 +56,7 @@ export interface RuleRequest extends SiteRequest {
   readonly skipTrial?: boolean | undefined
 }
 
-export interface AddRuleRequest extends RuleRequest {
+export interface AddRuleRequest extends RuleRequest, Pick<TrustChoice, 'edges'> {
   readonly rule: NewRule
   /** For a password rule: lines `user:password`, or a password without a colon. Stored as a secret of the site. */
   readonly password?: string | undefined
