@@ -73,6 +73,8 @@ test('a new network trusts nobody until the owner signs, and never an edge that 
   await assert.rejects(second.send(wide), /somebody else has just chosen/)
   assert.deepEqual([first.trusted(), second.trusted(), newcomer.trusted()], ['1', '1', '1'])
   assert.deepEqual(changes, [[['shop'], 2]])
+  const trusting = wide.edges.map(key => first.trust.labelsTrusting(key))
+  assert.deepEqual(trusting, [['shop'], []])
   assert.equal((await start(1)).trusted(), '1', 'after a restart')
   assert.deepEqual(network.errors, [])
 })

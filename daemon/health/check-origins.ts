@@ -5,11 +5,13 @@ import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { OriginState } from '../../edge/proxy/origin-state.ts'
 import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import type { Domains } from '../../services/domains/domains.ts'
+import { ownEdge } from '../../services/domains/zone-secrets.ts'
 import { type HealthChecks, observersMax } from '../../services/health/health-checks.ts'
 import { type CheckedSite, originTargets } from '../../services/health/origin-targets.ts'
 import { SiteTargets } from '../../services/health/site-targets.ts'
 import type { Host, Service } from '../../services/host.ts'
 import { readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
+import type { SiteTrust } from '../../services/trust/site-trust.ts'
 import { originServers } from '../http/origins.ts'
 
 export interface OriginParts {
@@ -18,6 +20,8 @@ export interface OriginParts {
   readonly state: OriginState
   readonly domains: Pick<Domains, 'sitesByDomain' | 'onLabelsChange'>
   readonly versions: { labelsOf(...roots: string[]): string[] }
+  /** Undefined in a private network. */
+  readonly trust: Pick<SiteTrust, 'listOf' | 'labelsTrusting'> | undefined
 }
 
 const loadMs = 30_000
@@ -38,13 +42,18 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
   const asked = new LRUCache<string, true>({ max: askedMax, ttl: askedMs })
   let stored = { labels: [] as string[], at: Number.NEGATIVE_INFINITY }
   const storedSites = async (): Promise<string[]> => {
-    if (clock.now() >= stored.at + storedMs)
-      stored = { labels: parts.versions.labelsOf(...(await host.content.publishedRoots())), at: clock.now() }
+    if (clock.now() >= stored.at + storedMs) {
+      const held = parts.versions.labelsOf(...(await host.content.publishedRoots()))
+      const trusting = parts.trust?.labelsTrusting(ownEdge(host).peerKey!) ?? []
+      stored = { labels: [...held, ...trusting], at: clock.now() }
+    }
     return [...stored.labels, ...asked.keys()]
   }
   const observersOf = (label: string, root: string): readonly string[] => {
     const able = sites.trustedEdgesOf(label).map(({ peer }) => peer)
-    if (isPrivateNetwork) return rendezvous(label, able, observersMax)
+    // The edges that store a version may all be untrusted, and then cannot read its origins.
+    if (isPrivateNetwork || parts.trust?.listOf(label) !== undefined)
+      return rendezvous(label, able, observersMax)
     // No edge of an open network reads the rules of all sites.
     const holders = peers.responsibleFor(root, Math.min(observersMax, settings['content.replicas']))
     return holders.map(({ peer }) => peer).filter(peer => able.includes(peer))

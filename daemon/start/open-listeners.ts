@@ -26,7 +26,10 @@ import type { SiteServices } from './open-site-services.ts'
 import { partRoutes, type RouteNeeds } from './part-routes.ts'
 
 interface Needs extends RouteNeeds {
-  readonly early: Pick<EarlyServices, 'admission' | 'discovery' | 'payments' | 'siteRules' | 'checks'>
+  readonly early: Pick<
+    EarlyServices,
+    'admission' | 'discovery' | 'payments' | 'siteRules' | 'checks' | 'trust'
+  >
   readonly naming: Omit<NamingParts, 'labelOf' | 'ownerZones'>
   readonly reports: Reports
   readonly sites: SiteServices
@@ -104,7 +107,14 @@ async function httpSources(
       siteRules: early.siteRules,
       origins: sites.origins,
       checkOrigins(rules, state) {
-        const originParts = { rules, state, services, domains, versions: content.versions }
+        const originParts = {
+          rules,
+          state,
+          services,
+          domains,
+          versions: content.versions,
+          trust: early.trust,
+        }
         core.targets.updateWith(checkOrigins(host, early.checks, originParts))
       },
     },

@@ -67,6 +67,11 @@ export class SiteTrust {
     return this.#keysOrUnknown(this.#lists.get(label, owner))
   }
 
+  /** Returns the sites whose list names the edge with this key. */
+  labelsTrusting(key: string): string[] {
+    return this.#lists.labels().filter(label => this.#keysOrUnknown(this.listOf(label))?.has(key))
+  }
+
   /** Returns the edges of sites without a list. */
   inheritedKeys(): EdgeKeys {
     return this.#inherited.keys()
