@@ -20,7 +20,6 @@ import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
 import { confirmWeakening, describePublicFiles } from '../rules/keep-protection.ts'
 import { readProtectedPaths } from '../rules/public-files.ts'
-import { planTrust } from '../trust/require-trust.ts'
 import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
 import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
@@ -128,8 +127,7 @@ export async function prepareUpload(
   const sameKey = request.newKey ? undefined : request.siteKey
   const { sealed, hasFunctions, hasOrigins } = imported
   const needsTrust = sealed !== undefined || hasFunctions || hasOrigins || request.edges !== undefined
-  const withLive = { ...request, network: { edges: session.edges } }
-  const trust = needsTrust ? await planTrust(session.account.chain, withLive, name) : undefined
+  const trust = needsTrust ? await planTrustOf(session, request, name) : undefined
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   if (owned.isNew) await request.onRegistered?.()
   await trust?.store()
@@ -160,6 +158,12 @@ export async function prepareUpload(
     return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)), ensureStored }
   }
   return { session, owned, imported, upload }
+}
+
+/** A static site needs none of this code, which takes time to load. */
+async function planTrustOf({ account, edges }: Session, request: FolderRequest, name: string) {
+  const { planTrust } = await import('../trust/require-trust.ts')
+  return planTrust(account.chain, { ...request, network: { edges } }, name)
 }
 
 async function storeCode(

@@ -22,6 +22,7 @@ test('changes are answered while a new ALIAS is looked up, and its host keeps it
       registry: { labelOf() {} },
     },
     names: {},
+    logs: { admittedBy() {} },
     aliases: { get: () => target },
     knowledge: {},
   } as unknown as BuiltZonesOptions)
@@ -62,7 +63,8 @@ async function edgeWithSecondary() {
   const clockHistory = new ClockHistory(() => steady, date)
   const peers = { live: () => [] }
   const host = { settings: settingsFrom([]), date, clockHistory, peers, registry: { labelOf() {} } }
-  const zones = new BuiltZones({ host, names: {}, knowledge: {} } as unknown as BuiltZonesOptions)
+  const logs = { admittedBy() {} }
+  const zones = new BuiltZones({ host, logs, names: {}, knowledge: {} } as unknown as BuiltZonesOptions)
   const secondaries = [{ address: '192.0.2.53', port: 53, key: 'ab'.repeat(32) }]
   let log = await edited(await logWith(), draft => Object.assign(draft.extras, { secondaries }))
   steady += 24 * hourMs
