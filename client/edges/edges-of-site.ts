@@ -24,6 +24,7 @@ import { admittedByZone, type EdgeAddress } from '../../resolver/zone/admitted-e
 import { canHaveAddresses } from '../../resolver/zone/domain-zone.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
+import { trustedKeys } from '../trust/require-trust.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import { listEdges } from './registry-from-edges.ts'
@@ -75,8 +76,6 @@ export async function readAdmission(
   name: string,
   zone: string | undefined,
 ): Promise<ReturnType<typeof admissionOf>> {
-  // Every publication loads this module, and most need no trusted edges.
-  const { trustedKeys } = await import('../trust/require-trust.ts')
   const [trusted, files] = await Promise.all([
     trustedKeys(chain, live, name),
     zone === undefined ? undefined : readZoneFiles(live, zone),

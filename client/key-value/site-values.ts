@@ -9,7 +9,6 @@ import { valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { valueBytesMax, valuesApi } from '../../services/key-value/api/values.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { admittedEdges } from '../edges/edges-of-site.ts'
 import type { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { cidOf } from '../publish/point-name.ts'
@@ -39,6 +38,8 @@ export async function openValueAccess(
   name: string,
 ): Promise<ValueAccess> {
   const { zonehash } = await readName(chain.reader, chain.addresses, name)
+  // Every publication loads this module, and only one with migrations needs the zones and trusted edges.
+  const { admittedEdges } = await import('../edges/edges-of-site.ts')
   const { edges, keys } = await admittedEdges(chain, live, name, cidOf(zonehash))
   const wallet = await chain.openWallet()
   let grant = { renewAt: 0, text: '' }

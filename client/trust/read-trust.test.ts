@@ -42,3 +42,7 @@ test('an edge that denies a list cannot make a script sign a new one', () => {
   )
   assert.throws(() => trustIn([{}, ofFormer], 'shop', 'test', rights), /the edges disagree/)
 })
+
+test('a removed edge cannot bring back an earlier list after the signer of the next one has left', () => {
+  assert.throws(() => trustIn([first, ofFormer, ofFormer], 'shop', 'test', rights), /the edges disagree/)
+})

@@ -78,7 +78,11 @@ export function trustIn(
     .flatMap(({ list }) => list ?? [])
     .filter(list => list.owner === record.owner.toLowerCase() && isSigned(list, name, network))
   const latest = lists.toSorted((a, b) => b.at - a.at).find(isProven)
-  if (latest !== undefined) return { keys: latest.edges, at: latest.at }
+  const holdersOf = ({ signature }: TrustList): number =>
+    lists.filter(one => one.signature === signature).length
+  // A removed edge may show the list from before its removal, and the signer of the next one may have left since.
+  const isOutvoted = latest && lists.some(one => one.at > latest.at && holdersOf(one) > holdersOf(latest))
+  if (latest !== undefined && !isOutvoted) return { keys: latest.edges, at: latest.at }
   // Taken for a site without a list, it would get all of today's edges from the next script with `--edges all`.
   if (lists.length > 0)
     throw new Fault('edge/failed', `the edges disagree about which of them ${name} trusts`, {

@@ -9,6 +9,7 @@ import { peerIdOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { trustApi, trustText } from '../../services/trust/api.ts'
+import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { countedEdges } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
@@ -21,7 +22,7 @@ const timeoutMs = 10_000
 
 /**
  * Returns the addresses of the edges that have not confirmed the list, of those that it names or replaces. They get it
- * from the others. Faults: access/denied, input/invalid, net/unreachable, wallet/*, chain/*.
+ * from the others. Faults: access/denied, input/invalid, edge/failed, net/unreachable, wallet/*, chain/*.
  */
 export async function storeTrust(
   chain: OpenChain,
@@ -34,6 +35,11 @@ export async function storeTrust(
     countedEdges(chain),
     chain.openWallet(),
   ])
+  if (before !== undefined && before.at === undefined) {
+    const inherited = registered.filter(({ peerKey }) => before.keys.includes(peerKey))
+    const meaning = `It would ignore the list, and go on changing its own copy of the data of ${name}.`
+    requireFeature(await readFeatures(inherited.map(endpointOf)), 'trusted-edges', { meaning })
+  }
   await using channel = await PrivateEdges.open(chain)
   const terms = { owner: owner.toLowerCase(), edges: [...keys], at: timeAfter([before?.at ?? 0], Date.now()) }
   const text = trustText(channel.holder.network, name, terms)
