@@ -4,9 +4,11 @@ import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'
 import { cookieKeyOf, type PasswordRule } from '../../edge/rules/password-cookie.ts'
 import type { SiteRule } from '../../edge/rules/site-rule.ts'
-import { deleteSecret, listSecrets, setSecrets } from '../functions/site-secrets.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { secretPrefix } from './password-rules.ts'
+
+/** Most rules have no password, and this code takes time to load. */
+const loadSecrets = () => import('../functions/site-secrets.ts')
 
 /** Returns the names of the secrets that a rule needs. */
 function secretsOf(rule: SiteRule | undefined): string[] {
@@ -24,6 +26,7 @@ export async function storeSecrets(
   present: readonly SiteRule[],
 ): Promise<void> {
   const { password, site } = request
+  const { listSecrets, setSecrets } = await loadSecrets()
   const cookieKey = cookieKeyOf(rule.secret)
   const isKeyUsed = present.flatMap(secretsOf).includes(cookieKey)
   const newKey = (rule.form || isKeyUsed) && { [cookieKey]: randomBytes(32).toString('base64url') }
@@ -47,7 +50,7 @@ export async function deleteSecrets(
   const [password, ...cookieKeys] = secretsOf(removed)
   const own = password?.startsWith(secretPrefix) ? [password, ...cookieKeys] : cookieKeys
   for (const key of own.filter(one => !needed.includes(one)))
-    await deleteSecret({ ...request, key }).catch(error => {
+    await (await loadSecrets()).deleteSecret({ ...request, key }).catch(error => {
       if (!isFault(error)) throw error
       request.onWarning?.(`The secret ${key} of the rule was not deleted: ${error.message}`)
     })
