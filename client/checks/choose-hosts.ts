@@ -11,7 +11,6 @@ import { sitesByName } from '../domains/early-certificates.ts'
 import { hostOf } from '../domains/guard-domain.ts'
 import { openZone } from '../domains/open-zone.ts'
 import { ownDomainsIn } from '../domains/own-domains.ts'
-import { fileOnChain, servedRecords } from '../domains/served-records.ts'
 import { domainsClaimedBy } from '../edges/account-lists.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { EdgeReport } from '../edges/status.ts'
@@ -185,6 +184,8 @@ export async function claimWithHosts(
 }
 
 async function readSets(chain: OpenChain, { claim, label }: Claimed): Promise<readonly RecordSet[]> {
+  // `inxt rule` loads this module for every site, and many have no domain.
+  const { fileOnChain, servedRecords } = await import('../domains/served-records.ts')
   const { log } = await openZone(chain, claim, chain.edges)
   const onChain = () => fileOnChain(chain, chain.edges, label)
   const { sets, file } = await servedRecords(claim.name, log, chain.edges, onChain)
