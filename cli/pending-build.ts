@@ -3,6 +3,7 @@
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import type { Leftovers } from '../client/gate/leftover-files.ts'
 import type { BuildOutput } from '../client/project/build-output.ts'
@@ -13,6 +14,8 @@ const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 const endingMs = 3000
 
 export class PendingBuild {
+  /** Files that a signal must not leave in the project. */
+  readonly temporaryFiles = new Set<string>()
   #output: BuildOutput | undefined
   /** Resolves when the latest step has ended: the preparation of the folder, or a command. */
   #step: Promise<unknown> | undefined
@@ -93,6 +96,7 @@ export class PendingBuild {
     this.#interrupted = ended.then(async hasEnded => {
       // Otherwise the next build puts the files back.
       if (hasEnded) await this.#settle('undo')
+      for (const file of this.temporaryFiles) rmSync(file, { force: true })
       process.kill(process.pid, signal)
     })
   }

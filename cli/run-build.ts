@@ -97,9 +97,10 @@ async function runPlan(
   await using stack = new AsyncDisposableStack()
   for (const [name, text] of Object.entries(plan.files)) {
     const path = resolve(project.base, name)
-    // An interrupted build leaves the file behind, and a link in its place must not be followed.
+    // A killed build leaves the file behind, and a link in its place must not be followed.
     await rm(path, { force: true })
     await writeFile(path, text, { flag: 'wx' })
+    pending?.temporaryFiles.add(path)
     stack.defer(() => rm(path, { force: true }))
   }
   const setting = { env: environmentOf(plan), pending }
