@@ -76,6 +76,10 @@ test('a writable folder with files is refused until the owner chooses', async ()
 test('a writable file is refused until it is read-only or a copy', async () => {
   const mount = './uploads/a.png:/data/a.png'
   await assert.rejects(pack([[mount]]), { message: /can write to .\/uploads\/a.png/, hint: /reads the file/ })
+  await assert.rejects(pack([[mount]], { folders: { './uploads/a.png': 'volume' } }), {
+    message: /is not a folder/,
+    hint: /move the file into a folder/,
+  })
   assert.partialDeepStrictEqual(await pack([[`${mount}:ro`]]), [{ copies: [{ isReadOnly: true }] }])
   assert.partialDeepStrictEqual(await pack([[mount]], { folders: { './uploads/a.png': 'copy' } }), [
     { copies: [{ isReadOnly: false }] },

@@ -44,8 +44,10 @@ export async function findFolderVolumes(
     const use = uses.get(source)
     const content = await contentOf(source)
     const isKept = before !== undefined && volumesOf(before).includes(name)
-    if (use === 'volume' && content === 'file') problems.push(`x-inxt.folders: ${path} is not a folder`)
-    else if (use === 'volume' || (use === undefined && (isKept || content === 'nothing'))) {
+    if (use === 'volume' && content === 'file') {
+      problems.push(`x-inxt.folders: ${path} is not a folder`)
+      undecided.push({ path, isFile: true })
+    } else if (use === 'volume' || (use === undefined && (isKept || content === 'nothing'))) {
       volumes.set(source, { name, isSeeded: use === 'volume' && content === 'files' })
       if (Math.max(compose.count, compose.countMax ?? 1) > 1)
         problems.push(`services.${service}.volumes: ${path} would be a volume, which needs x-inxt.count 1`)
