@@ -6,6 +6,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import {
   isEnvName,
@@ -28,6 +29,7 @@ import { cidOf } from '../publish/point-name.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import type { TrustChoice } from '../trust/choose-edges.ts'
+import { readTrust } from '../trust/read-trust.ts'
 import { planTrust } from '../trust/require-trust.ts'
 
 export interface SecretRequest extends SignedRequest, Pick<TrustChoice, 'edges'> {
@@ -74,11 +76,21 @@ export async function listSecrets(
   })
   const { secrets } = await askInTurn(edges, edge =>
     callEdge(edge, publisherApi.secretNames, { params: { name }, authorization, timeoutMs }),
-  )
+  ).catch(async error => {
+    if (isFault(error, 'net/unreachable') && (await trustsNoEdge(request, name))) return { secrets: [] }
+    throw error
+  })
   return secrets.map(secret => {
     const isPreview = secret.key.startsWith(previewMark)
     return { ...secret, key: secret.key.slice(isPreview ? previewMark.length : 0), isPreview }
   })
+}
+
+/** Such a site, which is static, has no edge that could store a secret. */
+async function trustsNoEdge(request: SignedRequest, name: string): Promise<boolean> {
+  const { edges } = request.network
+  await using chain = await openChainOf(request, edges)
+  return !isPrivateNetwork(chain.addresses) && (await readTrust(chain, edges, name)) === undefined
 }
 
 /**

@@ -1,6 +1,8 @@
 // An open network with public addresses and a public authority, which a stranger's edge joins.
 
 import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork, suffix } from '../bed/open-network.ts'
 import { originSettings, startOrigin } from '../chaos/operators/api-origin.ts'
@@ -33,12 +35,17 @@ describe('trusted edges', { skip: openNetworkMissing() }, () => {
 
   test('a script must name the edges, but not for a static site', async () => {
     const folder = await writePrivateSite(network)
+    // The profile that a founder gets lists no edges.
+    const profile = join(network.folder, 'founder.json')
+    const [rpc, { addresses }] = [network.operators[0]!.endpoint.url, network.chain]
+    await writeFile(profile, JSON.stringify({ version: 1, suffix, rpc, addresses, edges: [] }))
     for (const words of [
       ['publish', folder],
-      ['domain', 'claim', 'other.example.org'],
+      ['domain', 'claim', '--network', profile, 'other.example.org'],
     ])
       await assert.rejects(publisher.run([...words, privateSite, '--yes']), /needs a list of trusted edges/)
     assert.equal(await publisher.publish({ name: 'plain', attempted: 0, confirmed: 0 }), undefined)
+    assert.match(await publisher.run(['secret', 'list', 'plain']), /plain has no secrets/)
   })
 
   test('an edge that joins later serves the static site, and gets nothing private', async () => {

@@ -14,7 +14,7 @@ import { addressesOf } from '../../../client/network/network-profile.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
-import { requestOn } from '../../request-for.ts'
+import { requestFor, requestOn } from '../../request-for.ts'
 import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
 import {
   printContested,
@@ -47,7 +47,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
   const roots = requireRoots(options.roots)
   const domain = requireDomain(typed)
   const terminal = resultTerminal(options)
-  const request = requestOn(await findNetwork(options), options)
+  const request = await requestFor(options)
   const claimed = await claimDomain({
     ...request,
     domain,
