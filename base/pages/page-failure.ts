@@ -23,6 +23,9 @@ export const maintenanceField = 'x-inxt-maintenance'
 /** Carries the code of the Fault behind an error page of the edge. */
 export const errorCodeField = 'x-inxt-error'
 
+/** The body of an intended 404. Published Workers contain it, and commands search for it, so it cannot be reworded. */
+export const noRouteText = 'This Worker has no public route here.\n'
+
 /** A refusal, a missing page and a maintenance page are the choice of the site. */
 export const isServerError = (status: number, isMaintenance: boolean): boolean =>
   status >= 500 && !isMaintenance

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FaultCode } from '../../base/fault.ts'
+import { noRouteText } from '../../base/pages/page-failure.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { answerOf, type PageAnswer } from '../smoke-test/request-page.ts'
 import { verdictOf } from './verdict.ts'
@@ -37,6 +38,14 @@ test('lost files are not blamed on an origin', () => {
   }
   assert.match(hintFor('content/missing'), /^The edges lack files.*inxt rollback SITE/)
   assert.match(hintFor('function/unavailable'), /^Check the origin/)
+})
+
+test('a Worker without a public start page does not fail', () => {
+  const stateFor = (text: string): string => {
+    const page = answerOf({ failure: undefined, status: 404, headers: {}, body: Buffer.from(text) })
+    return checkPages([visitOf('shop.cdn.test', page)], () => true)[0]!.state
+  }
+  assert.deepEqual([stateFor(noRouteText), stateFor('Not found')], ['ok', 'failed'])
 })
 
 const visitOf = (host: string, page: PageAnswer) => ({

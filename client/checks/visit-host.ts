@@ -247,7 +247,8 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
   // An origin may ask for payment too, so this is no proof of an unpaid site.
   if (status === 402 && !needsPage)
     return [warning(name, `${host} has status 402 at ${address}`, pageHint(page, edge.address, false))]
-  if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
+  if (status < (needsPage ? 400 : 500) || keepsOut.includes(status) || page.isUnrouted)
+    return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
   return [visitorsFail(name, what, originHint(page) ?? pageHint(page, edge.address, worksElsewhere))]
 }

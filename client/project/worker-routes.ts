@@ -1,6 +1,7 @@
 // The paths at which Cloudflare lets visitors reach a Worker, and the code that refuses them at all others.
 
 import * as v from 'valibot'
+import { noRouteText } from '../../base/pages/page-failure.ts'
 import type { Infer } from '../../base/schema.ts'
 import { depthField } from '../../edge/sites/link-options.ts'
 
@@ -38,6 +39,6 @@ const before = request => {
   const { pathname } = new URL(request.url)
   const matches = path => (path.endsWith('*') ? pathname.startsWith(path.slice(0, -1)) : pathname === path)
   if (request.headers.has('${depthField}') || publicPaths.some(matches)) return undefined
-  return new Response('This Worker has no public route here.\\n', { status: 404 })
+  return new Response(${JSON.stringify(noRouteText)}, { status: 404 })
 }`
 }

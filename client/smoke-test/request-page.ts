@@ -12,6 +12,7 @@ import {
   errorCodeField,
   isServerError,
   maintenanceField,
+  noRouteText,
   type PageFailure,
   pageFailures,
 } from '../../base/pages/page-failure.ts'
@@ -36,6 +37,8 @@ export interface PageAnswer {
   readonly lacksFiles?: true
   /** Set if status 404 comes from an edge, because the site has no live version. */
   readonly isOffline?: true
+  /** Set if status 404 comes from a Worker that has no public route here, and so is intended. */
+  readonly isUnrouted?: true
   /** Whether the time limit has passed without a whole answer. */
   readonly isLate?: boolean
   readonly location?: string
@@ -148,6 +151,7 @@ export function answerOf({ failure, status, headers, body, error }: PageVisit, t
     ...(failure && { failure }),
     ...(lacksFiles && { lacksFiles }),
     ...(status === 404 && code === 'content/missing' && { isOffline: true }),
+    ...(status === 404 && `${body}` === noRouteText && { isUnrouted: true }),
     ...(location !== undefined && status >= 300 && status < 400 && { location }),
   }
 }

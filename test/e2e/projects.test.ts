@@ -105,7 +105,9 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
       { services: [{ binding: 'INNER', service: 'inner' }] },
       'env.INNER.fetch(request)',
     )
-    await passes('inner', 'publish')
+    const { code, output } = await run('inner', 'publish')
+    assert.equal(code, 0, output)
+    assert.doesNotMatch(output, /start page/)
     await passes('outer', 'publish')
     assert.equal(await read('http://outer.inxt/'), '200 salaries')
     const { address, httpPort: port } = shared.network.edges.at(-1)!

@@ -189,7 +189,7 @@ export class PublishCommand {
       const what = `a function runs before ${guardedPage.path}, and answers visitors without credentials with 200`
       printNote(this.#terminal, what)
     }
-    if (page === undefined) return
+    if (page === undefined || page.isUnrouted) return
     const about = printableLines(page.about).trim()
     if (page.status === null || page.status >= 400) {
       const what = page.status === null ? 'does not answer' : `answers ${page.status}`
