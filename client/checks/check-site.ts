@@ -31,6 +31,7 @@ import {
 } from './check-result.ts'
 import { checkStores, mayFailStores } from './check-stores.ts'
 import { forPublisher } from './edges.ts'
+import { checkExposedFiles } from './exposed-files.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
 import { checkHostRules } from './host-rules.ts'
 import { findUnnamed } from './named-edges.ts'
@@ -70,7 +71,9 @@ export async function checkWithSites(options: NetworkCheckOptions): Promise<Chec
 async function checkRules({ chain }: NetworkCheckOptions, { reports, sites }: NetworkCheck): Promise<Checks> {
   if (isFault(chain)) return notApplicable
   const live = reports.flatMap(({ edge, status }) => (status ? edge : []))
-  const results = await Promise.all(sites.map(site => checkHostRules(chain, live, site)))
+  const results = await Promise.all(
+    sites.flatMap(site => [checkHostRules(chain, live, site), checkExposedFiles(chain, live, site)]),
+  )
   return orElse(results.flat(), nothingFound)
 }
 

@@ -351,10 +351,12 @@ describe('a site that is nothing but its origin', () => {
     assert.equal(await visit('/report'), 'second salaries')
     assert.equal(await visit('/staff/salaries.csv', { authorization }), 'second salaries')
 
+    assert.doesNotMatch((await run('doctor', 'office')).stdout, /by their CID/)
     const back = `rollback office ${plain.root}`
     assert.match((await errorOf(back)).message, /in plain text.*\/staff\/salaries\.csv/)
     await json(...back.split(' '), '--weaken-protection')
     assert.match((await run('rule', 'list', 'office')).stderr, /by their CID: \/staff\/salaries\.csv/)
+    assert.match((await run('doctor', 'office')).stdout, /by their CID: \/staff\/salaries\.csv/)
   })
 
   test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {
