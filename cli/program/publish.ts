@@ -184,7 +184,7 @@ function addVersions(program: Command): void {
     .description('list the sites that you can publish')
     .action(async options => (await versions()).sites(options))
 
-  example(onChain(program.command('history')), 'inxt history mysite')
+  example(withWallet(onChain(program.command('history'))), 'inxt history mysite')
     .description('list the versions and previews of a site with their addresses')
     .argument(...siteArg)
     .option('--limit <count>', 'number of versions', wholeNumber, 20)
