@@ -57,5 +57,15 @@ async function keyOf({ chain, edges, name }: Site, root: CID, id: string): Promi
     if (known.has(id)) return known.get(id)!
     throw new Fault('content/missing', `${at.address} lacks the key of the rules of ${name}`)
   }
-  return known.get(id) ?? askInTurn(edges, ask, isFault)
+  return known.get(id) ?? askInTurn(edges, ask, isFault).catch(explainLostKey)
+}
+
+/** The last answer is often that of an untrusted edge, which says nothing about the cause. */
+function explainLostKey(cause: unknown): never {
+  if (!isFault(cause, 'secret/refused') && !isFault(cause, 'function/failed')) throw cause
+  const what = 'no edge gives the key of the encrypted rules, as after a sale without a hand-over'
+  throw new Fault('content/missing', what, {
+    cause,
+    hint: 'Check the trusted edges with `inxt trust`. If the key is lost, publish the site again.',
+  })
 }

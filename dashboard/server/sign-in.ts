@@ -281,5 +281,8 @@ function tokenIn(authorization = ''): string {
 }
 
 function refused(what: string): Fault {
-  return new Fault('wallet/refused', what, { hint: 'Sign in again.' })
+  return new Fault('wallet/refused', what, {
+    meaning: 'The request was not carried out.',
+    hint: 'Sign in again.',
+  })
 }

@@ -22,6 +22,11 @@ import { requireAdmitted } from './secret-routes.ts'
 /** A new key may be at a single replica, so a busy one is asked again. */
 const busyReplica = { withinMs: 3000, pauseMs: 200 }
 
+const withoutKey = {
+  meaning: 'Parts of the site are encrypted, and only the edges that it trusts get their key.',
+  hint: 'Try again in a minute. If the site has a new owner or has lost its edges, it must be published again.',
+}
+
 /**
  * Faults: function/unavailable if this edge may not read the key, function/limited while a replica is silent,
  * function/failed if no edge has the key.
@@ -36,7 +41,7 @@ export async function readCodeKey(
   const what = `this edge cannot read the key of the code of ${label}`
   const read = () =>
     values.get(space, keyId).catch(cause => {
-      throw isFault(cause) ? new Fault('function/unavailable', what, { cause }) : cause
+      throw isFault(cause) ? new Fault('function/unavailable', what, { cause, ...withoutKey }) : cause
     })
   // This edge may learn only while it waits that `_edges` excludes it.
   const readAgain = async () => (await read()) ?? values.getOrConfirmAbsent(space, keyId)

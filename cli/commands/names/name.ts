@@ -88,6 +88,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
       `\n  The new owner gets the content and the zone of ${label}, and none of its secrets.` +
         '\n  Its rules stay in a private network. In an open one they end, and no longer protect its pages.' +
         '\n  Its encrypted functions, and the files that they guard, fail until the new owner publishes.' +
+        '\n  On an open network, so does a whole site with an origin or with protected files.' +
         '\n  Its stored values, cached responses, logs, statistics and volumes start empty, and the present ones are' +
         `\n  deleted later. This applies unless you have run: inxt name hand-over ${label} ${to}`,
     )

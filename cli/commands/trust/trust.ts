@@ -25,5 +25,5 @@ export async function trust(
   )
   if (result.hasList) terminal.line(`\nOnly the trusted edges serve ${result.name}.`)
   else if (!result.edges.some(({ isTrusted }) => isTrusted))
-    terminal.line(`\n${result.name} has no trusted edges. All edges serve its public files.`)
+    terminal.line(`\n${result.name} has no list by its owner. A public static site needs none.`)
 }
