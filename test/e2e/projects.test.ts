@@ -132,7 +132,10 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
   test('previews have functions, values and secrets of their own, and the address of their branch', async () => {
     await requestFor('club', club('one'))
     const printed = await succeed('publish -m First --verbose')
-    assert.match(printed, /1 guarded file, is encrypted: .* all edges.*start page +200 Club/s)
+    assert.match(
+      printed,
+      /1 guarded file, is encrypted: .* edges that the site admits.*start page +200 Club/s,
+    )
     assert.doesNotMatch(printed, /\/members\//, 'nobody has named this page, so it is not requested')
     await succeed('secret import .dev.vars --preview')
     assert.equal(await read('http://club.inxt/count'), '200 one  +')
