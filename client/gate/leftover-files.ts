@@ -9,6 +9,7 @@ import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
 import { privateFolder } from '../../content/private-files.ts'
 import { isHashed, viteHashOf } from '../../edge/sites/file-cache-control.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
+import { settingsFiles } from '../../edge/sites/rule-files.ts'
 import { readBuildRecord } from '../project/build-record.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 import { referredAmong } from './referred-files.ts'
@@ -60,8 +61,11 @@ export async function findLeftovers(
   // A site must not start without its scripts either.
   const needed = new Set(referred.filter(path => !path.endsWith('.html')))
   const loss = { check, what: lossText, advice: lossAdvice, isLoss: true } as const
+  const others = unexplained.filter(path => !needed.has(path) && !isRenamed(path))
   const flaws: Flaw[] = [
-    { ...loss, paths: unexplained.filter(path => !needed.has(path) && !isRenamed(path)), isIn: mayHave },
+    { ...loss, paths: others.filter(path => !settingsFiles.includes(path)), isIn: mayHave },
+    // Nor without its rules, whose absence no page shows.
+    { ...loss, paths: others.filter(path => settingsFiles.includes(path)), isIn: mayHave, isCertain: true },
     { ...loss, paths: unexplained.filter(path => needed.has(path)), isIn: async () => true, isCertain: true },
     {
       check,

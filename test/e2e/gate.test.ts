@@ -103,6 +103,16 @@ describe('the gate', () => {
     assert.match(outputOf(await inxt(folder, 'publish'), 'publish'), /: 1 file changed \(index.html\)/)
   })
 
+  test('a new site does not start without the rules that an incremental build has skipped', async () => {
+    const { name, folder } = siteCalled('gate-first')
+    const project = { name, folder: 'dist', build: 'mkdir -p dist && cp index.html dist' }
+    commit(folder, { 'inxt.json': JSON.stringify(project), '.gitignore': 'dist', ...page('Monday') })
+    write(folder, { 'dist/_headers': '/*\n  X-Frame-Options: DENY\n', 'dist/old.html': '' })
+    assert.match((await inxt(folder, 'publish')).stderr, /would lose files .*: _headers\n/)
+    await rm(join(folder, 'dist/_headers'))
+    assert.match(outputOf(await inxt(folder, 'publish'), 'publish'), /1 file added \(index.html\)/)
+  })
+
   test('a clone without the ignored videos does not take them off the site', async () => {
     const { name, folder, options, clone, takeWarnings } = siteCalled('gate-films')
     const allowing = { ...options, allow: ['ignored-files:/video/'] }
