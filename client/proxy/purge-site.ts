@@ -41,6 +41,8 @@ export interface PurgeKey {
 /** Allowance for clock skew between the caller and an edge. */
 const ownKeyMs = 600_000
 export const purgeKeyDaysMax = 3650
+/** A query may list paths, and a path may have commas, as in `/w_100,h_100/a.png`. */
+const severalUrls = /(\s|^[^?]*,)(\/|https?:\/\/)|,$/i
 
 /** Fault input/invalid. */
 export function requireNamed({ urls = [], prefixes = [], tags = [], all = false }: Named): Purge {
@@ -57,6 +59,11 @@ export function requireNamed({ urls = [], prefixes = [], tags = [], all = false 
   if (starred !== undefined)
     throw new Fault('input/invalid', `${starred} ends in "*", which is not a wildcard here`, {
       hint: `Use --prefix ${starred.slice(0, -1)}, or write %2A for a star in the URL.`,
+    })
+  const joined = [...urls, ...prefixes].find(url => severalUrls.test(url))
+  if (joined !== undefined)
+    throw new Fault('input/invalid', `"${joined}" looks like a list, or a part of one`, {
+      hint: 'Name each path on its own, without commas between them. Write %2C for such a comma in a URL.',
     })
   const named: Purge = { urls, prefixes, tags, all }
   requirePurge(named)
