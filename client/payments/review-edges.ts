@@ -14,7 +14,7 @@ import {
   weekPeriods,
 } from '../../registry-contract/payments/bills.ts'
 import { usualBeside } from '../../registry-contract/payments/choose-edges.ts'
-import { lastsUntil } from '../../registry-contract/payments/funds.ts'
+import { expectedUntil } from '../../registry-contract/payments/funds.ts'
 import type { OwnerAccount } from './owner-account.ts'
 import { inBatches, paidEdges, scoreOf } from './paid-edges.ts'
 import { Statements } from './statements.ts'
@@ -102,7 +102,7 @@ export async function reviewEdges(account: OwnerAccount, wallet: Wallet, factor:
   const week = edges.flatMap(({ charges }) => ofWeek(charges))
   const usedS = weekEnd - week.reduce((first, { start }) => Math.min(first, start), weekEnd - periodS)
   const due = total(edges, edge => edge.due)
-  const left = funds.balance - least(funds.balance, funds.leaving + due)
+  const daily = (total(week, ({ amount }) => amount) * 86_400n) / BigInt(usedS)
   return {
     debt: due - least(due, funds.balance),
     edges: edges.map((edge, i) => {
@@ -113,6 +113,6 @@ export async function reviewEdges(account: OwnerAccount, wallet: Wallet, factor:
         problems: [...edge.problems, `counts ${edge.traffic / usual} times the usual traffic`],
       }
     }),
-    expectedUntil: lastsUntil(left, (total(week, ({ amount }) => amount) * 86_400n) / BigInt(usedS), now),
+    expectedUntil: expectedUntil(funds, due, daily, now),
   }
 }

@@ -34,10 +34,16 @@ export function fundedUntil(
   return lastsUntil(beyond(balance, leaving + available), dailyMax, now)
 }
 
+/** Returns until when the balance lasts beyond `due`, at a use of `daily`. Edges cannot bill more than the maximum. */
+export function expectedUntil(funds: Funds, due: bigint, daily: bigint, now: number): number | undefined {
+  const until = lastsUntil(beyond(funds.balance, funds.leaving + due), daily, now)
+  return until && Math.max(until, fundedUntil(funds, now) ?? 0)
+}
+
 /** Dates end in the year 275,760, so a forecast is cut off after a century. */
 const forecastSMax = 100n * 365n * BigInt(dayS)
 
-export function lastsUntil(amount: bigint, daily: bigint, now: number): number | undefined {
+function lastsUntil(amount: bigint, daily: bigint, now: number): number | undefined {
   return daily === 0n ? undefined : now + Number(least((amount * BigInt(dayS)) / daily, forecastSMax))
 }
 

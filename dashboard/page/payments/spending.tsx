@@ -119,6 +119,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
       {details?.expectedUntil && (
         <p>If this use continues, the balance lasts until {dayText(details.expectedUntil)}.</p>
       )}
+      {!details && <p>"Show sites and edges" adds the use that edges have not billed yet.</p>}
       <SpendingTable address={address} spending={details?.spending ?? spending} />
       {details && (
         <ul class="files" aria-label="Edges that may bill">
@@ -137,7 +138,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
 }
 
 function SpendingTable({ address, spending }: Pick<AccountOverview, 'address' | 'spending'>) {
-  if (spending.length === 0) return <Empty title="There are no costs to show for the last 30 days" />
+  if (spending.length === 0) return <Empty title="Nothing was billed in the last 30 days" />
   return (
     <>
       <UseByDay rows={spending} label="INXT spent on each of the last 30 days" />
