@@ -51,7 +51,10 @@ const resolverStatus = v.object({
   lists: listStates,
   logIn,
   problem: about(v.nullable(v.string()), 'The reason why names cannot be looked up now.'),
-  clientProblems: about(v.optional(texts), 'The clients that were refused or limited in the last hour.'),
+  clientProblems: about(
+    v.optional(texts),
+    'Clients and local records without effect, and the clients that were refused or limited in the last hour.',
+  ),
   route: v.optional(
     v.object({
       kind: about(v.string(), '`recursion`, `forwarder`, `fallback`, `router`, `unvalidated` or `none`.'),

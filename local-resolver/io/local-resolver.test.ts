@@ -739,6 +739,19 @@ describe('the local resolver', { concurrency: 6 }, () => {
     assert.equal((await call('/devices', undefined, other)).status, 401)
   })
 
+  test('starts with clients and records of the file that have no effect, and names them', async t => {
+    const clients = ['a', 'b'].map(name => ({ name, addresses: ['10.0.0.1'] }))
+    const localRecords = ['192.168.1.13 http://cam.lan', '192.168.1.9 nas.lan']
+    const { call, lookUp } = await open(t, JSON.stringify({ clients, localRecords }))
+    assert.equal(await lookUp('nas.lan'), '192.168.1.9')
+    const { clientProblems } = await call('/status')
+    assert.equal(clientProblems.length, 2)
+    assert.match(
+      clientProblems.join(),
+      /cam.lan" is not an address with.*Two clients have the address 10.0.0.1/,
+    )
+  })
+
   test('names a flooding device, but not to others, and counts its queries as failed', async t => {
     const forward = 'down.example=tcp://127.0.0.1:9'
     const clients = [{ name: 'Gadget', addresses: ['127.0.0.1'] }]

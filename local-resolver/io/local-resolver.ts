@@ -17,6 +17,7 @@ import { clientFilter } from '../../resolver/io/allowed-clients.ts'
 import { isWithin, type Name } from '../../resolver/wire/name.ts'
 import type { ResolverStatus } from '../api/status.ts'
 import type { ClientFilter } from '../filter/client-filter.ts'
+import { ineffectiveSettings } from '../ineffective-settings.ts'
 import type { NetworkRecursor } from '../recursive/io/network-recursor.ts'
 import type { RepeatedTable } from '../recursive/io/repeated-answers.ts'
 import type { NetworkSource } from '../recursive/local-domains.ts'
@@ -159,9 +160,10 @@ export class LocalResolver implements AsyncDisposable {
       network: this.names?.status() ?? null,
       lists: [...this.policy.lists.files(), ...this.policy.services.files()],
       ...this.recursor.status(),
-      clientProblems: this.rejected.problems(realClock.now(), this.isAllowed, client =>
-        this.devices.describe(client),
-      ),
+      clientProblems: [
+        ...ineffectiveSettings(this.settings),
+        ...this.rejected.problems(realClock.now(), this.isAllowed, client => this.devices.describe(client)),
+      ],
       ...this.filters.status(),
       configuration: {
         file,

@@ -5,10 +5,8 @@ import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { parse } from '../../base/schema.ts'
 import { type EditableSettings, editableSettings, type settingsRoutes } from '../api/settings.ts'
-import { isHostName } from '../filter/parse-block-lists.ts'
-import { hardwareAddressIn } from '../hardware-address.ts'
+import { ineffectiveSettings } from '../ineffective-settings.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
-import { isHostsLine } from '../io/rule-sources.ts'
 import { requireNoNewFile } from '../recursive/parse-forwarders.ts'
 import { type GivenSettings, mergeSettings } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'
@@ -22,8 +20,7 @@ export function settingsHandlers(resolver: LocalResolver): Handlers<typeof setti
         const changes = body as GivenSettings
         requireUnchanged(expected, editableIn(before))
         requireUrls(changes, before)
-        requireHostNames(changes, before)
-        requireOwnAddresses(changes, before)
+        requireEffective(changes, before)
         requireNoNewFile(changes.forward ?? [], before.forward ?? [])
         return changes
       })
@@ -46,38 +43,11 @@ function requireUnchanged(expected: object, now: Readonly<Record<string, unknown
   }
 }
 
-/** The reader of hosts files skips what is no name. Lines that the file has already must not block other changes. */
-function requireHostNames({ localRecords = [] }: GivenSettings, before: GivenSettings): void {
-  for (const line of localRecords.filter(one => isHostsLine(one) && !before.localRecords?.includes(one))) {
-    const [, ...names] = line
-      .replace(/#.*/, '')
-      .split(/[\s,]+/)
-      .filter(Boolean)
-    if (names.length > 0 && names.every(isHostName)) continue
-    throw new Fault('input/invalid', `"${line.slice(0, 100)}" is not an address with host names.`, {
-      hint: 'Write the names without a scheme or port, as in "192.168.1.9 nas.lan".',
-    })
-  }
-}
-
-/** Only one client applies to an address, so the rules of a second one would have no effect. */
-function requireOwnAddresses(changes: GivenSettings, before: GivenSettings): void {
-  const sharedIn = ({ clients = [] }: GivenSettings): string[] =>
-    clients
-      .flatMap(({ addresses }) => [
-        ...new Set(addresses.map(text => hardwareAddressIn(text) ?? text.toLowerCase())),
-      ])
-      .filter((address, i, all) => all.indexOf(address) < i)
-  const known = sharedIn(before)
-  const shared = sharedIn(changes).find(address => !known.includes(address))
-  if (shared === undefined) return
-  throw new Fault(
-    'input/invalid',
-    `Two clients have the address ${shared}, and only the first would apply.`,
-    {
-      hint: 'Add the rules to the client that has this address.',
-    },
-  )
+/** What the file has already must not block other changes. */
+function requireEffective(changes: GivenSettings, before: GivenSettings): void {
+  const known = ineffectiveSettings(before)
+  const mistake = ineffectiveSettings(changes).find(text => !known.includes(text))
+  if (mistake !== undefined) throw new Fault('input/invalid', mistake)
 }
 
 /** The resolver may read files that its users may not, and would show them a line of these. */
