@@ -154,14 +154,15 @@ test('after Ctrl-C during the emptying, the files come back and no build starts'
   )
 })
 
-test('only a command that ends with its generator is known to write the whole output', async t => {
+test('only a command that runs nothing but Hugo is known to write the whole output', async t => {
   const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-whole-')))
   t.after(() => rm(top, { recursive: true }))
-  const scripts = { build: 'npm run css && hugo --minify', all: 'hugo && make pdf' }
+  const scripts = { build: 'rimraf public && hugo --minify', all: 'hugo && make pdf', pdf: 'make pdf' }
   write(top, { 'hugo.toml': 'title = "Shop"', 'package.json': JSON.stringify({ scripts }) })
   const project = await Project.open(top)
-  const whole = ['hugo', 'cd "site" && hugo --gc;', 'npm run build']
+  const whole = ['hugo', 'cd "site" && hugo --gc;', 'npm ci && npm run build']
   const others = ['make', 'sh build.sh', 'hugo && make pdf', 'hugo\nmake pdf', 'npm run all']
+  others.push('make pdf && hugo', 'npm run pdf && hugo', 'rm -rf public')
   assert.deepEqual(
     [...whole, ...others].filter(command => writesWholeOutput(project, command)),
     whole,

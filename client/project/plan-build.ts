@@ -8,7 +8,7 @@ import { printableLines } from '../../base/text/printable-text.ts'
 import { realFolder } from './build-record.ts'
 import type { Deployment } from './build-variables.ts'
 import { builtFolders } from './find-output.ts'
-import { findCall, withOptions } from './generators/scripts.ts'
+import { findCall, runsOnly, withOptions } from './generators/scripts.ts'
 import { lacksPackages, type PackageManager, packageManagerOf } from './package-manager.ts'
 import type { BuildStep, Project } from './project.ts'
 import { projectFileName } from './project-file.ts'
@@ -66,6 +66,9 @@ export function isKnownOutput({ base, framework }: Project, folder: string): boo
   return [...builtFolders, '_site'].includes(basename(folder)) && existsSync(join(folder, 'index.html'))
 }
 
+/** These leave what an earlier step has written into the output. The other generators delete it. */
+const keepOtherFiles = ['hugo', 'eleventy', 'sphinx', 'pelican']
+
 /** Whether the command ends with a generator that writes the whole site. A later step may be incremental. */
 export function writesWholeOutput({ framework }: Project, command: string): boolean {
   const { generator, scripts, isSite, build } = framework
@@ -76,6 +79,7 @@ export function writesWholeOutput({ framework }: Project, command: string): bool
       .at(-1)!
       .trim()
   if (generator === undefined) return isSite && lastStep(command) === build
+  if (keepOtherFiles.includes(generator.id)) return runsOnly(command, generator, scripts)
   const lastSteps = Object.fromEntries(Object.entries(scripts).map(([name, text]) => [name, lastStep(text)]))
   return findCall(lastStep(command), generator, lastSteps) !== undefined
 }

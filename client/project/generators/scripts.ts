@@ -13,6 +13,7 @@ const scriptCall = /^(npm run|(?:pnpm|yarn|bun)(?: run)?) +([\w:.-]+)$/
 /** The placeholder of npm-run-all, as in Vue's template. */
 const forwardsOptions = /\{@\}.* --$/
 const neverEnds = / (--(serve|watch)|-w)\b/
+const writesNoOutput = /^(cd|rm|rimraf|git submodule|(npm|pnpm|yarn|pip) (install|ci))( |$)/
 const outputOptions = [
   '--outDir',
   '--out-dir',
@@ -40,6 +41,21 @@ export function findCall(command: string, generator: Generator, scripts: Scripts
     }
   }
   return undefined
+}
+
+/** Whether the command runs the generator, and no other step that could write into the output. */
+export function runsOnly(command: string, generator: Generator, scripts: Scripts): boolean {
+  const commands = new Set([command])
+  let isCalled = false
+  for (const one of commands)
+    for (const step of one.split(/&&|[;\n]/).flatMap(text => text.trim() || [])) {
+      if (writesNoOutput.test(step)) continue
+      const called = scriptsCalledBy(step, scripts)
+      if (isCall(step, generator)) isCalled = true
+      else if (called.length === 0) return false
+      else for (const name of called) commands.add(`${scripts[name]}`)
+    }
+  return isCalled
 }
 
 function scriptsCalledBy(step: string, scripts: Scripts): string[] {
