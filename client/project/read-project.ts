@@ -35,7 +35,7 @@ export async function environmentLabel(typed: string | undefined, env: string | 
   const label = await siteLabel(typed)
   if (env === undefined) return label
   const { name, env: own } = await readProject()
-  const isOwn = own === undefined ? isProduction(env) : env === own
+  const isOwn = own === undefined ? isProduction(env) || label.endsWith(`-${labelFor(env)}`) : env === own
   if (isOwn || name === undefined || label !== (await siteLabel(name))) return label
   const base = own !== undefined && label.endsWith(`-${own}`) ? label.slice(0, -own.length - 1) : label
   return siteLabel(`${base}-${labelFor(env)}`)

@@ -22,4 +22,8 @@ test('a store counts as renamed if one of its kind goes and another comes', () =
   assert.deepEqual(renamedStores(live, stores('ORDERS', 'shop', 'files', 'B')), [])
   assert.deepEqual(renamedStores(live, program({ kv: ['ORDERS', 'SALES'] })), [])
   assert.deepEqual(renamedStores(program({}), live), [])
+  const commented = program({ kv: ['SALES'] }, '// Sales are in KV.')
+  assert.deepEqual(renamedStores(program({}, 'const { KV } = env'), commented), [
+    'the KV namespace KV with SALES',
+  ])
 })

@@ -4,9 +4,12 @@ import type { Program } from './load-program.ts'
 
 type Declared = Pick<Program, 'options' | 'modules'>
 
+/** A property, also if it is destructured. The bare word occurs in comments and messages. */
+const defaultUse = /\.KV\b|\[["']KV["']\]|[{,]\s*KV\s*[,:}]/
+
 /** `env.KV` needs no declaration, so only the code shows whether it is used. */
 const usesDefault = ({ modules }: Declared): boolean =>
-  [...modules.values()].some(code => /\bKV\b/.test(Buffer.from(code).toString('latin1')))
+  [...modules.values()].some(code => defaultUse.test(Buffer.from(code).toString('latin1')))
 
 const kinds: Readonly<Record<string, (program: Declared) => readonly string[]>> = {
   'KV namespace': program => [...program.options.kv, ...(usesDefault(program) ? ['KV'] : [])],
