@@ -3,7 +3,12 @@ import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import { joinedSets, type RecordSet, typedData } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
+import {
+  endedServers,
+  requireMailKept,
+  requireNewPoliciesLegible,
+  requireOtherMailKept,
+} from './guard-mail.ts'
 import { mailProblems } from './zone-warnings.ts'
 
 const domain = 'example.com'
@@ -126,4 +131,16 @@ test('a pasted policy is refused with the name of its odd character, unless the 
     before: [],
     after: setsOf('@ TXT caf\u00e9\u00a0v=spf1|@ TXT v=spf1 -all'),
   })
+})
+
+test('the mail of another domain counts if its preferred servers are hosts that lose theirs', () => {
+  const kept = 'mail CNAME @|mx A 192.0.2.2'
+  const change = { domain, network, before: setsOf(`${kept}|${server}`), after: setsOf(`${kept}|${site}`) }
+  const check = (other: string) => () =>
+    requireOtherMailKept(endedServers(change), 'other.test', setsOf(other))
+  for (const other of ['@ MX 0 example.com.', '@ MX 0 mail.example.com.|@ MX 9 mx.example.net.'])
+    assert.throws(check(other), /other.test would have no mail server/)
+  for (const other of ['@ MX 0 mx.example.com.', '@ MX 0 mx.example.net.|@ MX 9 example.com.', '@ MX 0 .'])
+    assert.doesNotThrow(check(other))
+  assert.equal(endedServers({ ...change, after: setsOf(`${kept}|@ A 192.0.2.3`) }).size, 0)
 })

@@ -24,6 +24,8 @@ export interface MailChange {
 
 /** Names to propose for a mail server. An excerpt must have them, or one that is in use would seem free. */
 export const mailHostNames = ['mail', 'mx', 'mailhost']
+const ownNameHint =
+  'Give the mail server a name with its own A or AAAA record first, and use that name in the MX record.'
 const override = 'Or use --drop-mx if this is what you want.'
 
 /** Fault dns/drops-mail. `advice` is for the removal of all MX records. */
@@ -45,6 +47,38 @@ export function requireMailKept(change: MailChange, advice: Advice = {}): void {
     })
   }
   for (const set of after) requireOtherUsesKept(domain, old, zone, set)
+}
+
+/** Returns the hosts that lead to a server before the change, and to none afterwards. */
+export function endedServers(change: MailChange): Set<Name> {
+  const { domain, before, after, network } = change
+  const old = new ZoneHosts(domain, before, network?.suffix)
+  const zone = new ZoneHosts(domain, after, network?.suffix)
+  const hosts = new Set(before.map(({ name }) => absoluteName(name, zone.apex)))
+  return new Set(
+    [...hosts].filter(host => {
+      const [former, now] = [old.follow(host), zone.follow(host)]
+      return hasServer(former) && (!hasServer(now) || leavesWithWebsite(change, zone.apex, former, now))
+    }),
+  )
+}
+
+/** `sets` are those of another domain. Fault dns/drops-mail if all its preferred servers are among `ended`. */
+export function requireOtherMailKept(
+  ended: ReadonlySet<Name>,
+  domain: string,
+  sets: readonly RecordSet[],
+): void {
+  const zone = new ZoneHosts(domain, sets)
+  for (const { name } of sets.filter(({ type }) => type === 'MX')) {
+    const servers = zone.mailServers(name)
+    const hosts = servers
+      .filter(one => one.preference === servers[0]!.preference)
+      .map(({ path }) => path.at(-1)!)
+    if (hosts.length === 0 || !hosts.every(host => ended.has(host))) continue
+    const what = `${hostOf(name, domain)} would have no mail server: its MX record leads to ${hostText(hosts[0]!)}`
+    throw new Fault('dns/drops-mail', what, { hint: ownNameHint, terminalHint: override })
+  }
 }
 
 interface BrokenMail {
@@ -112,8 +146,7 @@ function keepMailHint(
   const { domain, isEdit } = change
   const { former } = broken[0]!
   const name = former && freeMailHost(old, zone, former)
-  if (former === undefined || name === undefined)
-    return 'Give the mail server a name with its own A or AAAA record first, and use that name in the MX record.'
+  if (former === undefined || name === undefined) return ownNameHint
   const isForeign = former.kind === 'foreign'
   const target = isForeign ? former.servers[0]! : hostOf(name, domain)
   const addresses = former.sets.filter(({ type }) => type === 'A' || type === 'AAAA')
