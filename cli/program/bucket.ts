@@ -35,6 +35,7 @@ export function addBucket(program: Command): void {
     .argument('<file>', 'the file, a folder, or - for standard input')
     .argument(...siteArg)
     .option('--content-type <type>', 'media type of the object')
+    .option('--yes', 'create a bucket that the live version does not bind')
     .action(async (path, file, name, options) => (await load()).bucketPut(path, file, name, options))
 
   command('delete', 'inxt bucket delete uploads/logo.png mysite')

@@ -2,9 +2,10 @@
 
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readWholeFile, unwritten } from '../../base/io/file.ts'
+import { listed } from '../../base/text/counted.ts'
 import { objectsApi, putBytesMax } from '../../services/functions/api/objects.ts'
 import type { SqlValue } from '../../services/key-value/api/database-operations.ts'
 import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
@@ -197,10 +198,31 @@ export function importDatabaseFile(
 
 /** Lists the buckets that contain an object. Fault access/denied. */
 export function listBuckets(request: DataRequest): Promise<readonly string[]> {
-  return withAccess(request, async ({ name, edges, authorize }) => {
-    const body = { isPreview: request.isPreview ?? false }
-    const call = { params: { name }, body, authorization: await authorize(), timeoutMs: 45_000 }
-    return (await askInTurn(edges, edge => callEdge(edge, objectsApi.buckets, call))).buckets
+  return withAccess(request, async access => (await readBuckets(access, request.isPreview)).buckets)
+}
+
+async function readBuckets({ name, edges, authorize }: ValueAccess, isPreview = false) {
+  const call = { params: { name }, body: { isPreview }, authorization: await authorize(), timeoutMs: 45_000 }
+  return askInTurn(edges, edge => callEdge(edge, objectsApi.buckets, call))
+}
+
+/** The first object creates its bucket, so a mistyped name would give one that no function reads. */
+function withUsedBucket<T>(
+  request: Omit<ObjectRequest, 'key'>,
+  use: (bucket: SiteBucket) => Promise<T>,
+): Promise<T> {
+  const { bucket, isPreview, ask } = request
+  return withAccess(request, async access => {
+    const { buckets = [], bound } = (await readBuckets(access, isPreview).catch(withoutFault)) ?? {}
+    if (bound !== undefined && ![...bound, ...buckets].includes(bucket)) {
+      const what = `${access.name} has no bucket ${bucket}: its live version uses ${listed(bound)}`
+      if (!(await ask?.({ kind: 'consent', details: [`${what}.`], text: `Create the bucket ${bucket}?` })))
+        throw new Fault('input/declined', what, {
+          hint: 'Check the spelling, or publish the version that binds it first.',
+          terminalHint: '--yes creates it now.',
+        })
+    }
+    return use(new SiteBucket(access, bucket, isPreview))
   })
 }
 
@@ -230,11 +252,14 @@ export function getObject(request: ObjectRequest): Promise<Uint8Array> {
   return withBucket(request, bucket => buffer(bucket.get(request.key)))
 }
 
-/** Stores an object. Faults: bytes/too-large, access/denied. */
+/**
+ * Stores an object. If the live version binds only other buckets, a new one needs the consent of `ask`. Faults:
+ * bytes/too-large, input/declined, access/denied.
+ */
 export function putObject(
   request: ObjectRequest & { readonly bytes: Uint8Array; readonly contentType?: string | undefined },
 ): Promise<void> {
-  return withBucket(request, bucket =>
+  return withUsedBucket(request, bucket =>
     bucket.put(request.key, request.bytes, { httpFields: { contentType: request.contentType } }),
   )
 }
@@ -252,7 +277,7 @@ export async function putFolder(
 ): Promise<{ readonly objects: number; readonly sizeBytes: number }> {
   const { folder, prefix = '', contentType } = request
   const files = await readBucketFolder(folder)
-  return withBucket(request, async bucket => {
+  return withUsedBucket(request, async bucket => {
     let sizeBytes = 0
     for (const [stored, { path, key, metadata }] of files.entries()) {
       try {

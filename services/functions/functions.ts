@@ -1,5 +1,6 @@
 // Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
 
+import { withoutFault } from '../../base/fault.ts'
 import { revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import { servesSite } from '../calling-edge.ts'
 import type { Host, Peer, Service } from '../host.ts'
@@ -133,13 +134,19 @@ export async function openFunctions(
     if (options === undefined || options.secrets.length === 0) return false
     return envOf(options, await secrets.reread(label)).missing.length > 0
   }
+  const boundBuckets = async (label: string): Promise<string[]> => {
+    const root = sites.rootOf(label)
+    const options =
+      root === undefined ? undefined : await functions.declaredBy({ label, root }).catch(withoutFault)
+    return Object.values(options?.buckets ?? {})
+  }
   return {
     functions: functionService(functions, { nearest, connect }),
     routes: {
       ...secretRoutes(host, secrets),
       ...storeCheckRoute(host, checkedStores, lacksSecret),
       ...codeKeyRoutes(host, values),
-      ...objectRoutes(host, objectsOf),
+      ...objectRoutes(host, objectsOf, boundBuckets),
       ...databaseRoutes(host, databasesOf),
       ...smokeTestRoute(host, { files, functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
     },

@@ -48,7 +48,13 @@ export const objectsApi = defineRoutes({
     path: '/inxt/objects/<name>/buckets',
     summary: 'Lists the first 100 buckets of a site that contain an object.',
     body: v.object({ isPreview: bucket.isPreview }),
-    response: v.object({ buckets: v.array(v.string()) }),
+    response: v.object({
+      buckets: v.array(v.string()),
+      bound: about(
+        v.optional(v.array(v.string())),
+        'The buckets that the live version binds, if it binds any.',
+      ),
+    }),
   },
   list: {
     ...forOwners,

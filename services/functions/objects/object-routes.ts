@@ -14,6 +14,7 @@ import { withHead } from './bucket-binding.ts'
 export function objectRoutes(
   { publishers, tenures }: Host,
   objectsOf: (space: string) => ObjectSpace,
+  boundBy: (label: string) => Promise<string[]>,
 ): Routes {
   const spaceFor = (label: string, isPreview: boolean): ObjectSpace =>
     objectsOf(spaceOf(tenures.keyOf(label), isPreview ? 'preview-objects' : 'objects'))
@@ -22,11 +23,11 @@ export function objectRoutes(
   const isUnused = async (label: string, { isPreview }: { isPreview: boolean }): Promise<boolean> =>
     (await spaceFor(label, isPreview).keys.exists()) === false
   return {
-    ...serve(objectsApi.buckets, publishers, async ({ params, body }) => ({
-      buckets: (await isUnused(params.name, body))
-        ? []
-        : await bucketNames(spaceFor(params.name, body.isPreview)),
-    })),
+    ...serve(objectsApi.buckets, publishers, async ({ params: { name }, body }) => {
+      const buckets = (await isUnused(name, body)) ? [] : await bucketNames(spaceFor(name, body.isPreview))
+      const bound = body.isPreview ? [] : await boundBy(name)
+      return { buckets, ...(bound.length > 0 && { bound }) }
+    }),
     ...serve(objectsApi.list, publishers, async ({ params, body }) => {
       if (await isUnused(params.name, body)) return { objects: [] }
       const { objects, next } = await open(params.name, body).list({ ...body, delimiter: '' })

@@ -20,7 +20,11 @@ function ownerAt({ keysOf, internalKeysOf, isUnused }: TestStore) {
   const host = { publishers, tenures: { keyOf: String } } as never
   const routes = {
     ...createValueRoutes(host, keysOf, isUnused),
-    ...objectRoutes(host, space => ({ keys: internalKeysOf(space) }) as never),
+    ...objectRoutes(
+      host,
+      space => ({ keys: internalKeysOf(space) }) as never,
+      async () => [],
+    ),
   }
   return async ({ path }: { path: string }, json: object) => {
     const request = { params: { name: 'shop' }, body: [utf8(JSON.stringify(json))] }
