@@ -174,6 +174,14 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
     isLastAdministrator:
       member.role === 'administrator' && !others.some(({ role }) => role === 'administrator'),
   }
+  const signer = wallet.address.toLowerCase()
+  if (
+    parties.isLastAdministrator &&
+    member.account === ((await readTeam(chain.rpc, chain.addresses))?.people.memberOf(signer) ?? signer)
+  )
+    throw new Fault('input/invalid', `${member.name} is the last administrator`, {
+      hint: 'Make another member an administrator first. Otherwise only root on a server could change the team.',
+    })
   if (list.isTeam) {
     const plan = await team.planRemoval(chain, member, { sender: wallet.address })
     const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })

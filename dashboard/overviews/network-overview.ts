@@ -98,6 +98,8 @@ export interface PlanOverview
   readonly name: string
   readonly gasWei: string
   readonly rentWei: string
+  /** Content hash of the version that was live. Any other one stops the publication. */
+  readonly comparedWith: string
   /** Only the first changes are listed. `changed` counts all of them. */
   readonly changes: readonly FileChange[]
   readonly changed: number

@@ -5,10 +5,12 @@ import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { readAs } from '../../base/io/key-proofs.ts'
-import { deniedByTeam } from '../../client/access/rights.ts'
+import { deniedByTeam, readRights } from '../../client/access/rights.ts'
 import type { GateOptions } from '../../client/gate/gate.ts'
+import { liveContenthash } from '../../client/gate/live-site.ts'
 import { findNetwork } from '../../client/io/find-network.ts'
 import { addressesOf, type Network } from '../../client/network/network-profile.ts'
+import { openToRead } from '../../client/network/open-to-read.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
@@ -255,6 +257,8 @@ export class VisitorRoutes implements AsyncDisposable {
       return true
     }
     const request = { network: await this.#findNetwork(), name, makePublic, openWallet, askToAllow }
+    await using chain = await openToRead(request.network, openWallet)
+    const comparedWith = liveContenthash(await readRights(chain, name))
     const plan = await this.#folders.use({ account, id, isLocal }, sent =>
       planPublication({ ...request, ...sent }, true, account),
     )
@@ -268,7 +272,9 @@ export class VisitorRoutes implements AsyncDisposable {
       ...(plan.refusal !== undefined && { refusal: plan.refusal }),
       gasWei: `${gasWei}`,
       rentWei: `${rentWei}`,
-      changes: changes.slice(0, changesShown),
+      comparedWith,
+      // The page asks before a version lifts the limit on its edges.
+      changes: changes.filter(({ path }, i) => i < changesShown || path === policyFile),
       changed: changes.length,
       skipped: skipped
         .filter(isWorthNoting)

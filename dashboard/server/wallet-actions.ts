@@ -3,7 +3,7 @@
 //
 // `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
@@ -44,7 +44,17 @@ export const actions: Readonly<Record<string, Action>> = {
 
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
-      const { root, urls, edges, files, bytes } = await publishFolder(request)
+      const liveBeforeBuild = textOf(fields.comparedWith) || undefined
+      const { root, urls, edges, files, bytes } = await publishFolder({ ...request, liveBeforeBuild }).catch(
+        cause => {
+          if (liveBeforeBuild === undefined || !isFault(cause, 'publish/conflict')) throw cause
+          throw new Fault(cause.code, `${request.name} has changed since this folder was compared with it`, {
+            meaning: 'The folder may lack that change, so it was not made live.',
+            hint: 'Choose "Show changes" again.',
+            cause,
+          })
+        },
+      )
       return { root, urls: openable(context, readerLinks(urls, key)), files, bytes, edges: edges.length }
     }),
 

@@ -4,11 +4,13 @@ import assert from 'node:assert/strict'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { after, before, describe, test } from 'node:test'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { lockOwner } from '../../base/io/folder-lock.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { addDenyRule } from '../../client/content/deny-rules.ts'
+import { addRecord, removeRecord } from '../../client/domains/change-records.ts'
 import { signerOf } from '../../client/domains/describe-signer.ts'
 import { createDnsKey } from '../../client/domains/dns-key-requests.ts'
 import { importDomain } from '../../client/domains/import-domain.ts'
@@ -18,15 +20,18 @@ import { findEdges } from '../../client/io/find-network.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import type { Question } from '../../client/operations/question.ts'
 import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
+import { contenthashOf } from '../../client/publish/point-name.ts'
 import { removeMember } from '../../client/team/removal-requests.ts'
 import { setRole } from '../../client/team/team-requests.ts'
 import { keepZoneFile, publishZoneFile } from '../../client/zone-files/publish-zone-file.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { networkOverview } from '../../dashboard/overviews/network-overview.ts'
 import { zoneUploads } from '../../dashboard/overviews/zone-uploads.ts'
 import { servingOf } from '../../dashboard/page/sites/serving-state.ts'
 import type { ActionContext } from '../../dashboard/server/action-context.ts'
 import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
 import { runOperation } from '../../dashboard/server/run-operation.ts'
+import { ReceivedFolders } from '../../dashboard/server/uploaded-folders.ts'
 import { actions } from '../../dashboard/server/wallet-actions.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
@@ -261,6 +266,62 @@ describe('operations of the dashboard', () => {
     await perform('origin.change', { site, rules, shown })
     await assert.rejects(perform('origin.change', { site, rules: '{}', shown }), declined)
     assert.equal((await perform('origin.read', { site })).rules, rules)
+  })
+
+  test('an edited value does not replace a newer one unseen', async () => {
+    const stored = { site: 'shop', key: 'count' }
+    await perform('value.put', { ...stored, value: '10' })
+    const { digest: shown } = await perform('value.get', stored)
+    await perform('value.put', { ...stored, value: '50', shown })
+    await assert.rejects(perform('value.put', { ...stored, value: '11', shown }), declined)
+    assert.equal((await perform('value.get', stored)).text, '50')
+  })
+
+  test('a folder does not replace a version that was published after its review', async () => {
+    await using folders = new ReceivedFolders()
+    const publish = async (text: string, comparedWith?: string) => {
+      const key = { account: ada.address, id: await folders.begin(ada.address) }
+      await folders.add(key, 'index.html', Readable.from([Buffer.from(text)]))
+      const visitor = { address: ada.address, openWallet: async () => ada }
+      const context = { network, folders, visitor, options: {}, page: { onProgress() {} } }
+      const fields = { name: 'news', folder: key.id, comparedWith }
+      return (await actions['publish']!(context as unknown as ActionContext, fields)) as { root: string }
+    }
+    const first = contenthashOf(parseCid((await publish('first', '0x')).root))
+    await publish('second', first)
+    await assert.rejects(publish('third', first), /news has changed since this folder was compared/)
+  })
+
+  test('an upload asks before it creates a bucket that the live version does not bind', async () => {
+    const files = {
+      '_worker.js': 'export default { fetch: () => new Response() }',
+      '_functions.json': '{ "buckets": { "UP": "uploads" } }',
+    }
+    await publishRuleFiles(new Map(Object.entries(files)), { ...asAda(), name: 'files' })
+    const object = { site: 'files', key: 'a', base64: 'YQ==' }
+    await assert.rejects(
+      perform('object.put', { ...object, bucket: 'upload' }),
+      /its live version uses uploads/,
+    )
+    assert.match(JSON.stringify(questions.pop()), /Create the bucket upload/)
+    await perform('object.put', { ...object, bucket: 'uploads' })
+    assert.deepEqual(await perform('bucket.list', { site: 'files' }), ['uploads'])
+  })
+
+  test("a host keeps its server while another domain's mail needs it", async () => {
+    const host = { ...asAda(), domain, name: 'relay', type: 'A', data: '192.0.2.25' }
+    const mx = { ...asAda(), domain: 'post.test', name: '@', type: 'MX', data: `1 relay.${domain}.` }
+    await perform('domain.claim', { domain: mx.domain, site: 'shop' })
+    await addRecord(host)
+    await addRecord(mx)
+    await assert.rejects(removeRecord(host), /post.test would have no mail server/)
+    await removeRecord({ ...mx, dropMx: true })
+    await removeRecord(host)
+  })
+
+  test('the last administrator cannot remove themselves', async () => {
+    const request = { ...asAda(), member: 'ada', approve: async () => true }
+    await assert.rejects(removeMember(request), /ada is the last administrator/)
   })
 
   test('a transfer asks again after a warning, and names an offer that stays', async () => {

@@ -90,7 +90,7 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
                 difference: value === undefined || value === before ? [] : [`~ ${key} gets the text above`],
               })}
               operation="value.put"
-              input={({ value = '' }) => ({ site: name, key, value })}
+              input={({ value = '', shown }) => ({ site: name, key, value, shown })}
               command={() => ({ command: 'kv put', arguments: [key, name] })}
               done="The value is stored."
             >
@@ -119,12 +119,13 @@ function Value({ name, valueKey }: { readonly name: string; readonly valueKey: s
   const value = useOperation('value.get', { site: name, key: valueKey }, { isKept: false })
   return (
     <Read of={value} what="value">
-      {({ text, base64 }) => {
+      {({ text, base64, digest }) => {
         // A text area would drop carriage returns.
         if (text !== null && !text.includes('\r'))
           return (
             <>
               <input type="hidden" name="before" value={text} />
+              <input type="hidden" name="shown" value={digest} />
               <Field
                 label="Value"
                 name="value"

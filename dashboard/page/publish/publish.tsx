@@ -181,7 +181,7 @@ function Plan(props: PlanProps) {
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {
     setPublished(undefined)
     const shownCost = { rentWei: plan.rentWei, gasWei: plan.gasWei }
-    setPublished(await action.run<Published>(kind, { ...fields, shownCost }))
+    setPublished(await action.run<Published>(kind, { ...fields, shownCost, comparedWith: plan.comparedWith }))
     onChange()
   }
   const url = published?.url ?? published?.urls?.[0]

@@ -114,7 +114,8 @@ export const siteCommands: Readonly<Record<string, Row>> = {
   'deploy-key revoke': [1, [], async ({ run }, site) => ({ name: site, ...(await run('deployKey.revoke', { site })) })],
   'kv list': [1, ['prefix', 'after', 'limit'], async ({ run, options: { limit = 100, ...range } }, site) =>
     ({ name: site, ...(await run('value.list', { ...range, site, limit: number(limit) })) })],
-  'kv get': [2, [], async ({ run }, key, site) => ({ name: site, key, ...(await run('value.get', { site, key })) })],
+  'kv get': [2, [], ({ run }, key, site) =>
+    run('value.get', { site, key }).then(({ text, base64 }) => ({ name: site, key, text, base64 }))],
   'kv put': [2, [], ({ run, input }, key, site) =>
     run('value.put', { site, key, value: input }).then(() => ({ name: site, key }))],
   'kv delete': [2, [], ({ run }, key, site) => run('value.delete', { site, key }).then(() => ({ name: site, key }))],

@@ -8,6 +8,7 @@ import { controlApplication } from '../../../client/hosting/order-services.ts'
 import { readApplication } from '../../../client/hosting/read-application.ts'
 import { scaleApplication } from '../../../client/hosting/scale-application.ts'
 import { deleteValue, getValue, homeEdge, listValues, putValue } from '../../../client/key-value/site-data.ts'
+import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
@@ -55,12 +56,22 @@ export const siteDataOperations = {
     input: { site, key: word },
     async run(input, { request }) {
       const bytes = Buffer.from(await getValue({ ...input, ...request }))
-      return { text: fromUtf8(bytes) ?? null, base64: bytes.toString('base64') }
+      return {
+        text: fromUtf8(bytes) ?? null,
+        base64: bytes.toString('base64'),
+        digest: digestOf(bytes.toString('base64')),
+      }
     },
   }),
   'value.put': operation({
-    input: { site, key: word, value: text(editedLengthMax) },
-    run: (input, { request }) => putValue({ ...input, ...request, value: utf8(input.value) }),
+    input: { site, key: word, value: text(editedLengthMax), shown: v.optional(text(64)) },
+    async run({ shown, ...input }, { request }) {
+      if (shown !== undefined) {
+        const stored = Buffer.from(await getValue({ ...input, ...request })).toString('base64')
+        requireShown(shown, stored, `${input.key} has changed since it was opened.`, 'Open it again.')
+      }
+      await putValue({ ...input, ...request, value: utf8(input.value) })
+    },
   }),
   'value.delete': operation({
     input: { site, key: word },
