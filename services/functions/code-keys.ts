@@ -39,9 +39,11 @@ export async function readCodeKey(
   const label = labelOfTenure(tenure)
   const space = spaceOf(tenure, 'code-keys')
   const what = `this edge cannot read the key of the code of ${label}`
+  const lost = `no edge has the key of this version of ${label}`
   const read = () =>
     values.get(space, keyId).catch(cause => {
-      throw isFault(cause) ? new Fault('function/unavailable', what, { cause, ...withoutKey }) : cause
+      if (!isFault(cause)) throw cause
+      throw new Fault('function/unavailable', values.hasEdges(space) ? what : lost, { cause, ...withoutKey })
     })
   // This edge may learn only while it waits that `_edges` excludes it.
   const readAgain = async () => (await read()) ?? values.getOrConfirmAbsent(space, keyId)
@@ -54,7 +56,7 @@ export async function readCodeKey(
     throw new Fault('function/limited', what, { cause, meaning, hint: 'Try again in a few seconds.' })
   })
   if (found?.value !== undefined && keyIdOf(found.value) === keyId) return found.value
-  throw new Fault('function/failed', `no edge has the key of this version of ${label}`, {
+  throw new Fault('function/failed', lost, {
     hint: 'Its owner must publish it again. After a transfer of the name, only a hand-over keeps the key.',
   })
 }

@@ -279,6 +279,11 @@ export class ReplicatedValues {
     return this.#rankedReplicasOf(site).indexOf(this.#options.self)
   }
 
+  /** Whether any live edge may store the values. None may after a sale, until the buyer has chosen edges. */
+  hasEdges(site: string): boolean {
+    return this.#options.edgesOf(site).length > 0
+  }
+
   /** Leaves deleted keys out. Fault net/unreachable. */
   async list(site: string, range: { prefix: string; after: string; countMax: number }): Promise<KeyPage> {
     this.#requireClock()
