@@ -99,6 +99,14 @@ test('the refusal has the commands that keep the mail', () => {
     "add example.com @ MX 0 host.example.net --instead-of '0 example.com.'",
   ])
   assert.deepEqual(commands('@ MX 0 @', server, false), ['mail A 192.0.2.1', '@ MX 0 mail.example.com.'])
+  assert.deepEqual(commands('@ MX 10 mail|* CNAME @'), ['set example.com mail A 192.0.2.1'])
+  const services = '_caldav._tcp SRV 0 0 2079 @|_imaps._tcp SRV 0 5 993 @|_web._tcp SRV 0 0 443 @'
+  const moved = [
+    "add example.com _caldav._tcp SRV 0 0 2079 mail.example.com --instead-of '0 0 2079 example.com.'",
+    "add example.com _imaps._tcp SRV 0 5 993 mail.example.com --instead-of '0 5 993 example.com.'",
+  ]
+  assert.deepEqual(commands(`${services}|mail A 192.0.2.1`), moved)
+  assert.deepEqual(commands(services), ['set example.com mail A 192.0.2.1', ...moved])
 })
 
 test('a check reports mail that does not reach its server, and policies that receivers ignore', () => {

@@ -41,12 +41,16 @@ export function requireMailKept(change: MailChange, advice: Advice = {}): void {
   const broken = [...namesOf(after)].flatMap(name => brokenMail(change, old, zone, name) ?? [])
   if (broken.length > 0) {
     const hosts = broken.map(({ name }) => hostOf(name, domain)).join(', ')
+    const records = broken.flatMap(({ name, former }): ServerRecord[] =>
+      former ? [{ name, type: 'MX', data: former.entry.data, former }] : [],
+    )
     throw new Fault('dns/drops-mail', `${hosts} would have no mail server: ${broken[0]!.why}`, {
-      hint: keepMailHint(change, old, zone, broken),
+      hint: keepServerHint(change, old, zone, records) ?? ownNameHint,
       terminalHint: override,
     })
   }
-  for (const set of after) requireOtherUsesKept(domain, old, zone, set)
+  requireServicesKept(change, old, zone)
+  for (const set of after) requireSendersKept(domain, old, zone, set)
 }
 
 /** Returns the hosts that lead to a server before the change, and to none afterwards. */
@@ -137,56 +141,53 @@ function leavesWithWebsite(
 const isWebsite = (host: Name, apex: Name): boolean =>
   impliedNames.some(name => host === unlessFault(() => absoluteName(name, apex)))
 
-function keepMailHint(
-  change: MailChange,
+/** An MX or SRV record, whose last word is a host, and where that host led before the change. */
+interface ServerRecord {
+  readonly name: string
+  readonly type: 'MX' | 'SRV'
+  readonly data: string
+  readonly former: Destination
+}
+
+/** Returns the steps for the records that share the server of the first one, or undefined if no name is free. */
+function keepServerHint(
+  { domain, isEdit }: MailChange,
   old: ZoneHosts,
   zone: ZoneHosts,
-  broken: readonly BrokenMail[],
-): string {
-  const { domain, isEdit } = change
-  const { former } = broken[0]!
-  const name = former && freeMailHost(old, zone, former)
-  if (former === undefined || name === undefined) return ownNameHint
-  const isForeign = former.kind === 'foreign'
-  const target = isForeign ? former.servers[0]! : hostOf(name, domain)
-  const addresses = former.sets.filter(({ type }) => type === 'A' || type === 'AAAA')
-  const moved = broken.flatMap(({ name, former: one }) =>
-    one !== undefined && `${one.servers}` === `${former.servers}` ? { ...one, name } : [],
+  records: readonly ServerRecord[],
+): string | undefined {
+  const [first] = records
+  const name = first && freeMailHost(old, zone, first.former)
+  if (first === undefined || name === undefined) return undefined
+  const { kind, servers, sets } = first.former
+  const target = kind === 'foreign' ? servers[0]! : hostOf(name, domain)
+  const command = (verb: string, ...words: string[]) =>
+    typedLine(['inxt', 'domain', 'dns', verb, domain, ...words])
+  const isAddress = ({ type }: RecordSet): boolean => type === 'A' || type === 'AAAA'
+  const addresses = zone.setsAt(absoluteName(name, zone.apex)).some(isAddress) ? [] : sets.filter(isAddress)
+  const moved = records.filter(
+    ({ data, former }) => `${former.servers}` === `${servers}` && !data.endsWith(` ${target}.`),
   )
   const lines = [
     ...addresses.flatMap(({ type, entries }) =>
       isEdit
-        ? typedLine(['inxt', 'domain', 'dns', 'set', domain, name, type, ...entries.map(({ data }) => data)])
+        ? command('set', name, type, ...entries.map(({ data }) => data))
         : entries.map(({ data }) => `${name} ${type} ${data}`),
     ),
-    ...moved.map(({ name, preference, entry }) =>
-      isEdit
-        ? typedLine([
-            'inxt',
-            'domain',
-            'dns',
-            'add',
-            domain,
-            name,
-            'MX',
-            `${preference}`,
-            target,
-            '--instead-of',
-            entry.data,
-          ])
-        : `${name} MX ${preference} ${target}.`,
-    ),
+    ...moved.map(({ name, type, data }) => {
+      const words = [name, type, ...data.split(' ').slice(0, -1), target]
+      return isEdit ? command('add', ...words, '--instead-of', data) : `${words.join(' ')}.`
+    }),
   ]
-  const last = isEdit ? 'Then repeat this change.' : 'Put these records in place of the present ones.'
   return [
-    'To keep the mail, give its server a name of its own:',
+    `To keep the ${first.type === 'MX' ? 'mail' : 'service'}, give its server a name of its own:`,
     ...lines.map(line => `  ${line}`),
-    last,
+    isEdit ? 'Then repeat this change.' : 'Put these records in place of the present ones.',
   ].join('\n')
 }
 
 /** Returns a name that the change leaves alone, and that is unused or already leads to the same server. */
-function freeMailHost(old: ZoneHosts, zone: ZoneHosts, server: MailServer): string | undefined {
+function freeMailHost(old: ZoneHosts, zone: ZoneHosts, server: Destination): string | undefined {
   return mailHostNames.find(name => {
     const host = unlessFault(() => absoluteName(name, zone.apex))
     if (host === undefined || JSON.stringify(old.setsAt(host)) !== JSON.stringify(zone.setsAt(host)))
@@ -196,26 +197,42 @@ function freeMailHost(old: ZoneHosts, zone: ZoneHosts, server: MailServer): stri
   })
 }
 
-/** SRV and SPF records also mean the server behind a host, and not the site that replaces it. */
-function requireOtherUsesKept(domain: string, old: ZoneHosts, zone: ZoneHosts, set: RecordSet): void {
+/** Returns where a host led, if the change makes it show a site in place of a server. */
+function replacedServer(old: ZoneHosts, zone: ZoneHosts, text: string): Destination | undefined {
+  const host = unlessFault(() => foldCase(parseName(text)))
+  const former = host !== undefined && zone.follow(host).kind === 'site' ? old.follow(host) : undefined
+  return former && hasServer(former) ? former : undefined
+}
+
+function refuse(what: string, hint: string): never {
+  const meaning = 'The host would have the addresses of the edges, so nothing was changed.'
+  throw new Fault('dns/drops-mail', what, { meaning, hint, terminalHint: override })
+}
+
+/** An SRV record means the server behind a host, and not the site that replaces it. Shared hosts create several. */
+function requireServicesKept(change: MailChange, old: ZoneHosts, zone: ZoneHosts): void {
+  const records = change.after.flatMap(({ name, type, entries }) =>
+    (type === 'SRV' ? entries : []).flatMap(({ data }): ServerRecord[] => {
+      const [, , port, host] = data.split(' ')
+      const former = port === '80' || port === '443' ? undefined : replacedServer(old, zone, host!)
+      return former ? [{ name, type: 'SRV', data, former }] : []
+    }),
+  )
+  const [first] = records
+  if (first === undefined) return
+  const [, , port, host] = first.data.split(' ')
+  refuse(
+    `${hostOf(first.name, change.domain)} SRV would lose its server: ` +
+      `edges do not serve port ${port} of ${host!.slice(0, -1)}`,
+    keepServerHint(change, old, zone, records) ??
+      `Give ${first.former.servers.join(', ')} a name of its own first, and use that name in the SRV record.`,
+  )
+}
+
+/** So does `a` in an SPF record. */
+function requireSendersKept(domain: string, old: ZoneHosts, zone: ZoneHosts, set: RecordSet): void {
   const owner = hostOf(set.name, domain)
-  const replaced = (text: string): readonly string[] => {
-    const host = unlessFault(() => foldCase(parseName(text)))
-    return host !== undefined && zone.follow(host).kind === 'site' ? old.follow(host).servers : []
-  }
-  const refuse = (what: string, hint: string): never => {
-    const meaning = 'The host would have the addresses of the edges, so nothing was changed.'
-    throw new Fault('dns/drops-mail', what, { meaning, hint, terminalHint: override })
-  }
-  for (const { data } of set.type === 'SRV' ? set.entries : []) {
-    const [, , port, host] = data.split(' ')
-    const servers = port === '80' || port === '443' ? [] : replaced(host!)
-    if (servers.length > 0)
-      refuse(
-        `${owner} SRV would lose its server: edges do not serve port ${port} of ${host!.slice(0, -1)}`,
-        `Give ${servers.join(', ')} a name of its own first, and use that name in the SRV record.`,
-      )
-  }
+  const replaced = (text: string) => replacedServer(old, zone, text)?.servers ?? []
   for (const entry of set.type === 'TXT' ? set.entries : []) {
     const hosts = spfHosts(owner, entry.data)
     // Any other term may allow the same server.
