@@ -58,7 +58,7 @@ describe('operations of the dashboard', () => {
   let team: TeamNetwork
   let network: Network
   let [ada, ben, cleo, dora] = [] as unknown as [Wallet, Wallet, Wallet, Wallet]
-  let admit: (name: string) => Promise<Wallet>
+  let admit: (name: string, invitation?: string) => Promise<Wallet>
   const asAda = () => ({ network, openWallet: async () => ada })
 
   /** Ada uses the page unless another wallet is given, and answers each question with no. */
@@ -86,10 +86,10 @@ describe('operations of the dashboard', () => {
     for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(team.folder, 'ada')
     network = { ...(await findEdges({ data })), walletFile: devNull }
     const { rpc, addresses } = stack.use(await openChainFor({ data }))
-    admit = async name => {
+    admit = async (name, invitation = team.invitation) => {
       const key = { privateKey: newPrivateKey() }
       const wallet = await createWallet({ rpc, chainId: addresses.chainId, key })
-      await new Members(wallet, addresses).join(wallet, parseInvitation(team.invitation), 'publisher', name)
+      await new Members(wallet, addresses).join(wallet, parseInvitation(invitation), 'publisher', name)
       return wallet
     }
     ;[ada, ben, cleo] = [await admit('ada'), await admit('ben'), await admit('cleo')]

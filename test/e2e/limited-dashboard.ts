@@ -14,15 +14,20 @@ import type { TeamNetwork } from './team-network.ts'
 interface Members {
   readonly team: TeamNetwork
   readonly administrator: Wallet
-  readonly admit: (name: string) => Promise<Wallet>
+  readonly admit: (name: string, invitation: string) => Promise<Wallet>
 }
 
 /** Needs the sites `shop` and `intranet`, and the domain hosts.test. */
 export function describeLimitedDashboard(members: () => Members): void {
   test('the dashboard of an edge shows each visitor only what that visitor may see', async () => {
     const { team, administrator, admit } = members()
-    const viewer = await admit('vera')
     const { data } = team.edges[0]!
+    // The removal of a member has closed the first invitation.
+    const { invitation } = await team.json<{ invitation: string }>(
+      'server',
+      `network invite publisher --data ${data}`,
+    )
+    const viewer = await admit('vera', invitation)
     await team.change({ kind: 'role', account: viewer.address, role: 'viewer', sites: ['shop'] })
     await team.json('server', `key new deploy-intranet --site intranet --scope publish --yes --data ${data}`)
     const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }
