@@ -57,6 +57,7 @@ export function addNames(program: Command): void {
     .argument(...nameArg)
     .argument('<address>', 'Ethereum address of the next owner; `none` withdraws the offer')
     .option('--yes', 'has no effect, because the offer costs nothing', false)
+    .option(...weakenOption)
     .action(async (name, to, options) =>
       (await import('../commands/names/hand-over.ts')).nameHandOver(name, to, options),
     )

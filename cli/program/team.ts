@@ -1,7 +1,7 @@
 // `inxt team`: teams on open networks.
 
 import { Argument, type Command, Option } from 'commander'
-import { example, onChain, repeatable, spending, withWallet, yesOption } from './options.ts'
+import { example, onChain, repeatable, spending, weakenOption, withWallet, yesOption } from './options.ts'
 
 const teams = () => import('../commands/team/team.ts')
 
@@ -24,6 +24,7 @@ export function addTeams(program: Command): void {
     .argument('<team>', teamHelp)
     .argument('<name>', 'the name, without suffix')
     .option(...yesOption)
+    .option(...weakenOption)
     .action(async (to, name, options) =>
       (await import('../commands/team/move.ts')).teamMove(to, name, options),
     )

@@ -3,15 +3,20 @@
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
+import { listed } from '../../base/text/counted.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { handoverApi, offerMs, offerText } from '../../services/handover/api.ts'
 import { requireRight } from '../access/rights.ts'
-import { findDead, listEdges } from '../edges/registry-from-edges.ts'
+import { edgesInRegistry, findDead, listEdges } from '../edges/registry-from-edges.ts'
 import { deadFault } from '../edges/status.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { labelOf, withWallet } from '../operations/signed-request.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
+import { confirmWeakening } from '../rules/keep-protection.ts'
+import { readProtectedPaths } from '../rules/public-files.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 
@@ -38,6 +43,7 @@ export async function handOver(request: SiteRequest & { readonly to: string | nu
     await requireRight(chain, wallet.address, 'manage', name)
     if (to === (await readName(chain.reader, chain.addresses, name)).owner)
       throw new Fault('input/invalid', `${name} belongs to ${to} already.`)
+    if (to !== null) await confirmEndOfRules(chain, request, name)
     const { edges, ...offer } = await offerHandOver(chain, wallet, name, to)
     return {
       name,
@@ -47,6 +53,29 @@ export async function handOver(request: SiteRequest & { readonly to: string | nu
       hasTeams: chain.addresses.contracts.TeamRegistry !== undefined,
     }
   })
+}
+
+/**
+ * The rules of a site end with its owner, but a hand-over keeps the key of the files that they protected. Faults:
+ * rule/weakens, net/unreachable, chain/*.
+ */
+export async function confirmEndOfRules(
+  chain: OpenChain,
+  request: SignedRequest,
+  name: string,
+): Promise<void> {
+  if (isPrivateNetwork(chain.addresses)) return
+  if ((await readName(chain.reader, chain.addresses, name)).contenthash === '0x') return
+  const paths = (await readProtectedPaths(await edgesInRegistry(chain), name)).flatMap(rule => rule.paths)
+  if (paths.length === 0) return
+  await confirmWeakening(
+    request,
+    [
+      `The rules of ${name} end when it gets another owner, so ${listed(paths.slice(0, listedMax))} would be public.`,
+    ],
+    `Run \`inxt unpublish ${name}\` first. The next owner adds the rules again, and then publishes. ` +
+      `To make these pages public instead, add --weaken-protection.`,
+  )
 }
 
 const timeoutMs = 5000

@@ -2,7 +2,7 @@
 
 import { listed } from '../../base/text/counted.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
-import { offerHandOver } from '../names/hand-over.ts'
+import { confirmEndOfRules, offerHandOver } from '../names/hand-over.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -52,6 +52,7 @@ export async function moveToTeam(request: MoveRequest): Promise<MovedSite> {
   const steps = createSteps(request.onProgress)
   const result = { name: label, team: team.address }
   if (plan.isMoved) return { ...result, transaction: null }
+  await confirmEndOfRules(chain, request, label)
   request.onDetails?.(consequences(label, team.address, plan))
   const transfer = await registrar.calls.transfer(label, team.address)
   const expenses = [

@@ -66,7 +66,12 @@ describe('a sale', { skip: toolsMissing('bwrap') }, () => {
       assert.equal(await get('/order?customer=Ann'), '["Ann","Ann"]')
       const pulled = await get('/pulled')
       assert.equal(await get('/pulled'), pulled)
-      if (isGiven) await command('name', 'hand-over', name, buyer)
+      if (isGiven) {
+        await command('rule', 'add', name, 'block', '--path', '/staff')
+        const refused = await run(['name', 'hand-over', name, buyer, '--yes', '--data', data])
+        assert.match(refused.stderr, /\/staff.* would be public/s)
+        await command('name', 'hand-over', name, buyer, '--weaken-protection')
+      }
       const { stderr } = await command('name', 'transfer', name, buyer, '--yes')
       assert.match(stderr, /start empty.*unless you have run: inxt name hand-over/s)
       const requests = await until('every edge knows the buyer', 60_000, async () => {
