@@ -66,7 +66,7 @@ export function isKnownOutput({ base, framework }: Project, folder: string): boo
   return [...builtFolders, '_site'].includes(basename(folder)) && existsSync(join(folder, 'index.html'))
 }
 
-/** These leave what an earlier step has written into the output. The other generators delete it. */
+/** Generators that leave what an earlier step has written into the output. The others delete it. */
 const keepOtherFiles = ['hugo', 'eleventy', 'sphinx', 'pelican']
 
 /** Whether the command ends with a generator that writes the whole site. A later step may be incremental. */
