@@ -12,6 +12,13 @@ import { ruleSummary } from './describe-rule.ts'
 import { appliesToAllOf } from './lost-protection.ts'
 import { isForInsiders } from './open-hosts.ts'
 
+/** Whether a value that visitors send opens the rule. A block of some headers, as against hotlinks, hides nothing. */
+export function hasSecretException(rule: SiteRule): boolean {
+  const { action, when, unless } = rule
+  const isClosed = isForInsiders(rule) || (action === 'block' && when?.headers === undefined)
+  return isClosed && (unless?.headers ?? unless?.queries) !== undefined
+}
+
 export function* ruleWarnings(
   rule: SiteRule,
   others: readonly { readonly id: string; readonly rule: SiteRule }[],

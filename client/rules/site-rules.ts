@@ -25,7 +25,7 @@ import { type RuleEvent, ruleHistory } from './rule-changes.ts'
 import { type RuleEdges, withRuleEdges } from './rule-edges.ts'
 import { deleteSecrets, storeSecrets } from './rule-secrets.ts'
 import { addIfWorking, canBreakPages, pageOfRule, removeIfWorking } from './rule-smoke-test.ts'
-import { ruleWarnings } from './rule-warnings.ts'
+import { hasSecretException, ruleWarnings } from './rule-warnings.ts'
 import { judgeSignIn } from './sign-in-test.ts'
 import { findUnknownHosts } from './unknown-hosts.ts'
 
@@ -150,6 +150,10 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
         : 'every block, limit, password and login'
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
+    }
+    if (!edges.isPrivate && same === undefined && hasSecretException(rule)) {
+      const lines = ['The operator of every edge can read the exception of this rule, and then pass it.']
+      await confirmWeakening(request, lines, `Use a password or --except-address instead. ${yesHint}`)
     }
     const site = { chain, edges: request.network.edges, name, contenthash: edges.rights.record.contenthash }
     if (same === undefined) await requireNothingPublic(site, rule)
