@@ -113,7 +113,14 @@ export async function deployApplication(request: DeployRequest): Promise<Deploye
   await using chain = await openChainOf(request, network.edges)
   const { keys: trusted, isNew } = await planTrust(chain, request, name)
   // The publication stores a new list, once the name is registered.
-  const named = { ...request, project, name, trusted, edges: isNew ? trusted?.join() : request.edges }
+  const named = {
+    ...request,
+    project,
+    written: request.project,
+    name,
+    trusted,
+    edges: isNew ? trusted?.join() : request.edges,
+  }
   const deployed = await new Deployment(named, await readBefore(network, name)).run()
   return { ...deployed, warnings: [...project.compose.notes, ...deployed.warnings] }
 }
@@ -125,6 +132,8 @@ export function checkProject(project: Project, name: string): void {
 
 interface NamedRequest extends DeployRequest {
   readonly name: string
+  /** The project without the network's defaults. Only its own `private-images` permits secret files in images. */
+  readonly written: Project
   /** On an open network, the keys of the edges that may run the application. */
   readonly trusted: readonly string[] | undefined
 }
@@ -237,7 +246,7 @@ class Deployment {
   async #checkImages(folder: string, services: readonly FullService[]): Promise<void> {
     const request = this.#request
     const mayGoOn = this.#before !== undefined && isPrivateNetwork(await addressesOf(request.network))
-    const findings = (await findImageSecrets(request.project, folder, services)).map(finding => ({
+    const findings = (await findImageSecrets(request.written, folder, services)).map(finding => ({
       ...finding,
       isWarning: mayGoOn && !finding.paths?.some(path => basename(path) === '.env'),
     }))

@@ -48,7 +48,7 @@ export async function findImageSecrets(
     if (paths.length === 0) continue
     findings.push({
       check: 'image-secrets',
-      what: `The unencrypted image of ${name} would contain secret files`,
+      what: `The image of ${name} would contain secret files`,
       paths,
       advice:
         'Add them to .dockerignore and build the image again, or write x-inxt: { private-images: true }.',
