@@ -275,6 +275,7 @@ export const rights: readonly Right[] = [
 export const otherCommands = {
   'Every member and valid key can read this for its own sites and domains.': [
     'sites',
+    'history',
     'domain list',
     'domain check',
     'key list',
