@@ -17,11 +17,21 @@ test("a host outside the site's domains is found", () => {
 })
 
 test('a header or query that opens a rule counts as a secret, unless the rule is against hotlinks', () => {
-  const unless = { headers: ['X-Token: 4711'] }
+  const unless = { headers: [{ name: 'x-token', value: '4711' }] }
   assert.ok(hasSecretException({ action: 'password', secret: 'USERS', unless }))
   assert.ok(
-    hasSecretException({ action: 'block', when: { paths: ['/api'] }, unless: { queries: ['key=1'] } }),
+    hasSecretException({
+      action: 'block',
+      when: { paths: ['/api'] },
+      unless: { queries: [{ name: 'key', value: '1' }] },
+    }),
   )
-  assert.ok(!hasSecretException({ action: 'block', when: { headers: ['Referer: http*'] }, unless }))
+  assert.ok(
+    !hasSecretException({
+      action: 'block',
+      when: { headers: [{ name: 'referer', value: 'http*' }] },
+      unless,
+    }),
+  )
   assert.ok(!hasSecretException({ action: 'password', secret: 'USERS', unless: { paths: ['/open'] } }))
 })
