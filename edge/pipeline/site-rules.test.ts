@@ -124,6 +124,55 @@ test('no spelling of a path evades a password or abuses an allow rule', async t 
     await expect([path, 401, { method: 'MOVE', headers: { destination: '/admin/a' } }])
 })
 
+test('a request for a whole folder must pass the rules of the paths below it', async t => {
+  const when = { paths: ['/dav/:user/private', '/dav/*.key'] }
+  const { expect } = await start(t, [{ ...password, when }])
+  const blocked = await start(t, [{ action: 'block', when }])
+  for (const method of ['DELETE', 'PROPFIND', 'LOCK', 'REPORT', 'SEARCH', 'COPY', 'MOVE'])
+    for (const path of ['/', '/dav', '/DAV/ann/', '//dav/%61nn']) {
+      const headers = { destination: '/copy' }
+      await expect([path, 401, { method, headers }], ['/other', 200, { method, headers }])
+      await expect([path, 200, { method, headers: { ...headers, ...login.headers } }])
+      await blocked.expect([path, 403, { method, headers }])
+    }
+  const list = (depth: string, more = {}) => ({ method: 'PROPFIND', headers: { depth, ...more } })
+  await expect(
+    ['/dav/ann', 200, list('0')],
+    ['/dav/ann', 200, list('1')],
+    ['/dav/ann/private', 401, list('1')],
+    ['/dav/ann/photos', 401, list('infinity')],
+    ['/dav/ann', 401, list('1, infinity')],
+    ['/dav/ann', 401, list('1', { connection: 'Depth' })],
+    ['/dav', 401, { method: 'DELETE', headers: { depth: '0' } }],
+  )
+})
+
+test('rules for other paths leave the DELETE of a REST API alone', async t => {
+  const method = 'DELETE'
+  const { expect } = await start(t, [
+    { action: 'block', when: { paths: ['/*.sql', '/*/.git', '/api/admin'] } },
+    { ...password, when: { paths: ['/v2/*', '/a/b/c'] }, unless: { paths: ['/v2/session'] } },
+    { action: 'limit', count: 1, periodS: 60, when: { paths: ['/api/users/:id/mail'] } },
+  ])
+  for (const path of ['/api/users/5', '/api/users/5', '/api/users/', '/v2/session'])
+    await expect([path, 200, { method }])
+  await expect(['/api', 403, { method }], ['/api', 200, { method: 'POST' }])
+})
+
+test('an allow rule admits a request for a folder only with its content', async t => {
+  const { expect } = await start(t, [
+    password,
+    {
+      action: 'allow',
+      when: { paths: ['/', '/session', '/dav/*'] },
+      unless: { paths: ['/dav/a/private/*'] },
+    },
+  ])
+  for (const method of ['DELETE', 'PROPFIND', 'REPORT'])
+    await expect(['/', 401, { method }], ['/dav/a', 401, { method }], ['/dav/b', 200, { method }])
+  await expect(['/session', 200, { method: 'DELETE' }], ['/session', 401, { method: 'PROPFIND' }])
+})
+
 test('a rule that keeps visitors out covers everything below its path', async t => {
   const below = [
     '/admin',

@@ -21,6 +21,8 @@ export class Visit {
   readonly file: Segments | undefined
   /** COPY and MOVE read, write and delete whole folders at two URLs. */
   readonly isTransfer: boolean
+  /** Whether the request may reach everything below its path. */
+  readonly isRecursive: boolean
   #readings: readonly Segments[] | undefined
   #agent: string | undefined
   #query: Query | undefined
@@ -31,6 +33,7 @@ export class Visit {
     this.host = required(context, 'authority').host
     this.file = file
     this.isTransfer = isCopyOrMove(context.request.method)
+    this.isRecursive = context.request.method !== 'GET' && (this.isTransfer || isRecursive(context.request))
   }
 
   get readings(): readonly Segments[] {
@@ -47,6 +50,14 @@ export class Visit {
       (fieldValue(this.request.fields, 'user-agent') ?? '').slice(0, agentLengthMax),
     ))
   }
+}
+
+/** RFC 4918 §9.1, §9.6.1, §9.10.3; RFC 3253 §3.6; RFC 5323. Origins never get a field that Connection names. */
+function isRecursive({ method, fields }: IngressRequest): boolean {
+  if (!/^PROPFIND$/i.test(method)) return /^(DELETE|LOCK|REPORT|SEARCH)$/i.test(method)
+  return (
+    !/^[01]$/.test(fieldValue(fields, 'depth') ?? '') || /depth/i.test(fieldValue(fields, 'connection') ?? '')
+  )
 }
 
 const lowerCase = (text: string): string => text.toLowerCase()
@@ -116,11 +127,19 @@ export class RuleMatcher {
     const { paths } = this
     if (paths === undefined) return true
     if (visit.file !== undefined) return paths.coversFile(visit.readings)
-    if (this.effect.action === 'allow') return !visit.isTransfer && paths.coversAll(visit.readings)
-    if (!visit.isTransfer || this.effect.action === 'redirect') return paths.coversAny(visit.readings)
+    const { readings, isRecursive, isTransfer } = visit
+    if (this.effect.action === 'allow')
+      return (
+        !isTransfer &&
+        paths.coversAll(readings) &&
+        (!isRecursive || paths.coversTree(readings, visit.request.method === 'DELETE'))
+      )
+    if (isRecursive && !isTransfer && this.keepsOut)
+      return paths.coversWithin(readings, !/^PROPFIND$/i.test(visit.request.method))
+    if (!isTransfer || this.effect.action === 'redirect') return paths.coversAny(readings)
     // A destination that is unknown may be any.
     const destination = readingsOf(destinationOf(visit.context)?.segments ?? [])
-    return paths.coversWithin(visit.readings) || paths.coversWithin(destination)
+    return paths.coversWithin(readings) || paths.coversWithin(destination)
   }
 }
 

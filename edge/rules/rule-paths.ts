@@ -35,13 +35,24 @@ export class RulePaths {
     return names.some(this.#isNamed) && !names.some(this.#isExcepted)
   }
 
-  /** Whether the rule covers a path, or could cover anything below it. */
-  coversWithin(readings: readonly Segments[]): boolean {
+  /** Whether an allow rule also admits what is below a path. With `mayBeLeaf`, naming the path itself is enough. */
+  coversTree(readings: readonly Segments[], mayBeLeaf: boolean): boolean {
+    if (readings.some(reading => this.#exceptions.some(pattern => isAbove(pattern, reading)))) return false
+    return mayBeLeaf || this.coversAll(readings.map(reading => [...reading, 'x']))
+  }
+
+  /**
+   * Whether the rule covers a path, or could cover anything below it. With `mayBeLeaf`, only the folders that a pattern
+   * names count as parents. Otherwise `/*.sql` would cover every DELETE of a REST API.
+   */
+  coversWithin(readings: readonly Segments[], mayBeLeaf = false): boolean {
     const isBelow = (pattern: Pattern): boolean =>
       readings.some(reading => {
-        const depth = Math.min(reading.length, pattern.before.length)
+        const depth = pattern.before.length
+        if (reading.length < depth) return isAbove(pattern, reading)
+        if (mayBeLeaf && reading.length > depth) return false
         const sample = [...reading, ...samplePath(pattern).slice(depth)]
-        return this.#isNamed(sample) && (depth < pattern.before.length || !this.#isExcepted(sample))
+        return this.#isNamed(sample) && !this.#isExcepted(sample)
       })
     return this.coversAny(readings) || this.#patterns.some(isBelow)
   }
@@ -68,6 +79,10 @@ export class RulePaths {
 
 const isIn = (patterns: readonly Pattern[], segments: Segments): boolean =>
   patterns.some(pattern => matchPattern(pattern, segments) !== undefined)
+
+const isAbove = (pattern: Pattern, folder: Segments): boolean =>
+  folder.length <= pattern.before.length &&
+  isIn([pattern], [...folder, ...samplePath(pattern).slice(folder.length)])
 
 /** Whether the pattern matches a folder above the path. Tries only one folder, so that the time stays linear. */
 function isBelowMatch(pattern: Pattern, segments: Segments): boolean {

@@ -69,9 +69,9 @@ export class RuleSet {
     )
     group(
       ({ paths }) => paths?.literals(),
-      ({ context, file, isTransfer }, pattern) => {
+      ({ context, file, isRecursive }, pattern) => {
         const text = file?.join('/') ?? required(context, 'target').text
-        return isTransfer || pattern.test(text) || needsDecoding.test(text)
+        return isRecursive || pattern.test(text) || needsDecoding.test(text)
       },
     )
     group(
