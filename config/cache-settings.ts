@@ -106,7 +106,7 @@ export const cacheSettings = {
     description: 'Largest upload or response that the edge buffers between a slow visitor and an origin.',
     advice:
       'Larger bodies are streamed, and occupy the origin for as long as they take. An upload without a length is ' +
-      'buffered up to origin.bufferTotalBytesMax. 0 turns buffering off.',
+      'buffered up to half of its site’s free share of origin.bufferTotalBytesMax. 0 turns buffering off.',
   },
   'origin.bufferTotalBytesMax': {
     default: 2 * gib,

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { buffers, startEdge, startOrigin, type TestSite } from '../io/testing-proxy.ts'
 import type { Buffers } from './origin-buffering.ts'
+import { blockBytes } from './spool.ts'
 
 const half = randomBytes(300_000)
 
@@ -79,6 +80,35 @@ test('an upload without a length is refused if the edge has no room for it', asy
   const [response] = await once(upload, 'response')
   assert.deepEqual([response.statusCode, seen.length, files.size], [411, 0, 0])
   upload.destroy()
+})
+
+test('an upload without a length leaves as much room to other visitors as it takes', async t => {
+  const { url: origin } = await startOrigin(t, async (from, to) => to.end(`${(await buffer(from)).length}`))
+  let writtenBytes = 0
+  const createFile: Buffers['createFile'] = () => {
+    const file = buffers.createFile()
+    return {
+      ...file,
+      write: (bytes, at) => file.write(bytes, at).then(() => void (writtenBytes += bytes.length)),
+    }
+  }
+  // A site alone may use three quarters: 96 blocks.
+  const pull = { buffers: { ...buffers, createFile, totalBytesMax: 128 * blockBytes } }
+  const { port } = await startEdge(t, { origin, pull })
+  const begin = (blocks: number) => {
+    const headers = { host: 'shop.example' }
+    const upload = request({ host: '127.0.0.1', port, agent: false, method: 'POST', headers })
+    upload.on('error', () => {}).write(Buffer.alloc(blocks * blockBytes + 1))
+    t.after(() => upload.destroy())
+    return upload
+  }
+  const largest = begin(48)
+  await eventually('half of the share is taken', () => writtenBytes === 48 * blockBytes)
+  const [other] = await once(begin(20).end(), 'response')
+  assert.equal(`${await buffer(other)}`, `${20 * blockBytes + 1}`)
+  const [refusal] = await once(largest.end(Buffer.alloc(2 * blockBytes)), 'response')
+  assert.equal(refusal.statusCode, 411)
+  assert.match(`${await buffer(refusal)}`, /too large for the free space/)
 })
 
 test('an upload that breaks off never reaches the origin', async t => {

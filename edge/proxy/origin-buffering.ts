@@ -45,21 +45,27 @@ const unreadMsMax = 600_000
 const streamTypes = /^(text\/event-stream|application\/connect\+|multipart\/x-mixed-replace)/i
 const noRoom: OriginFailure = {
   failure: 'busy',
-  what: 'the edge has no room for the upload',
+  what: 'the upload is too large for the free space in the edge’s buffer',
   needsLength: true,
 }
 
 export function withBuffering(origin: Origin, site: string, options: BufferingOptions): Origin {
   const { buffers, counts, meter, after } = options
   if (buffers === undefined || buffers.bytesMax === 0) return origin
+  const disk = new SharedFairShare(counts, 'spooled bytes', buffers.totalBytesMax)
   const spoolsOf = (user: string): SpoolOptions => ({
     ...buffers,
     large: new SharedFairShare(counts, 'spools', buffers.filesMax).shareOf(user),
-    diskBytes: new SharedFairShare(counts, 'spooled bytes', buffers.totalBytesMax).shareOf(user),
+    diskBytes: disk.shareOf(user),
     onShortage: () => meter.count('origin.unbuffered'),
   })
   const [uploads, downloads] = [spoolsOf(`uploads ${site}`), spoolsOf(`downloads ${site}`)]
-  const unsizedUploads = { ...uploads, bytesMax: buffers.totalBytesMax }
+  /** Leaves as much room to the site's other visitors as the upload takes. */
+  const unsizedUpload = (): SpoolOptions => {
+    let heldBytes = 0
+    const acquire = (bytes: number): boolean => disk.acquire(`uploads ${site}`, bytes, (heldBytes += bytes))
+    return { ...uploads, bytesMax: buffers.totalBytesMax, diskBytes: { ...uploads.diskBytes, acquire } }
+  }
   const isStreamed = (fields: readonly Field[]): boolean =>
     Number(fieldValue(fields, 'content-length')) > buffers.bytesMax ||
     isGrpc(fields) ||
@@ -74,7 +80,11 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
   const upload = async (request: OriginRequest, source: AsyncIterable<Uint8Array>): Promise<Outcome> => {
     const cancellation = cancellationOf(request)
     const hasLength = hasField(request.fields, 'content-length')
-    const body = new Spool(source[Symbol.asyncIterator](), hasLength ? uploads : unsizedUploads, cancellation)
+    const body = new Spool(
+      source[Symbol.asyncIterator](),
+      hasLength ? uploads : unsizedUpload(),
+      cancellation,
+    )
     let outcome: Outcome = { failure: 'broken', what: 'the body of the request did not arrive completely' }
     try {
       const state = await body.filled

@@ -23,15 +23,18 @@ export class SharedFairShare {
     return this.#max - this.#counts.get(this.#totalKey)
   }
 
-  /** If this returns true, the same thread must release the amount. */
-  acquire(user: string, amount = 1): boolean {
+  /** If this returns true, the same thread must release the amount. The user must have room for `spare` besides. */
+  acquire(user: string, amount = 1, spare = 0): boolean {
     if (amount === 0) return true
     const counts = this.#counts
     const max = this.#max
     const key = this.#keyOf(user)
     return counts.atomically(() => {
-      const total = counts.get(this.#totalKey) + amount
-      if (isScarce(max, total) && !isFair(max, total, counts.get(key) + amount, counts.get(this.#usersKey)))
+      const total = counts.get(this.#totalKey) + amount + spare
+      if (
+        isScarce(max, total) &&
+        !isFair(max, total, counts.get(key) + amount + spare, counts.get(this.#usersKey))
+      )
         return false
       if (!counts.add(this.#totalKey, amount)) return false
       if (counts.add(key, amount, this.#usersKey)) return true
