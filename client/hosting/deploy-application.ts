@@ -300,10 +300,12 @@ class Deployment {
       )
     if (project.proxyText !== undefined) this.#remark('note', `${name} has the settings of ${proxyFileName}`)
     for (const { site } of isGuarded ? sites : [])
-      this.#remark(
-        'warning',
-        `the access rules of ${proxyFileName} do not protect ${site}; it has its own: inxt proxy ${site} --rules FILE`,
-      )
+      if (!project.compose.callers?.includes(site))
+        this.#remark(
+          'warning',
+          `${site} is closed while it is less protected than ${name}: ` +
+            `run \`inxt proxy ${site} --rules FILE\`, or list it in x-inxt.callers to keep it open`,
+        )
   }
 
   /** Encrypts the private files in `folder` for the machines, and returns the whole public part. */

@@ -2,14 +2,8 @@
 
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
-import {
-  hasHost,
-  keepsOut,
-  ruleLimits,
-  ruleTraits,
-  type SiteRule,
-  selectsVisitors,
-} from '../../edge/rules/site-rule.ts'
+import { hidesPaths, isForInsiders } from '../../edge/rules/protection-level.ts'
+import { hasHost, keepsOut, ruleLimits, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { isInForce, type RuleChange } from '../../services/rules/api.ts'
 import { hostsShowing } from '../checks/choose-hosts.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -23,13 +17,6 @@ export interface SiteHosts {
   /** False if a domain that cannot be read may show the site too. */
   readonly isComplete: boolean
 }
-
-/** Whether the rule admits only some visitors, unlike one that turns some away or closes a host. */
-export const isForInsiders = ({ action, unless }: SiteRule): boolean =>
-  ruleTraits[action].needsLogin || (action === 'block' && unless?.addresses !== undefined)
-
-const hidesPaths = ({ action, when = {} }: SiteRule): boolean =>
-  action === 'block' && when.paths !== undefined && !selectsVisitors(when) && when.headers === undefined
 
 /** The hosts below `own` are tunnels, which have other pages. */
 export const protectsSomeHosts = (rule: SiteRule, own: string): boolean =>

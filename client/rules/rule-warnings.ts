@@ -1,5 +1,6 @@
 // Says where a new rule protects less, or more, than its owner may expect.
 
+import { isForInsiders } from '../../edge/rules/protection-level.ts'
 import { methodWarnings } from '../../edge/rules/rule-mistake.ts'
 import {
   conditionNames,
@@ -10,7 +11,6 @@ import {
 } from '../../edge/rules/site-rule.ts'
 import { ruleSummary } from './describe-rule.ts'
 import { appliesToAllOf } from './lost-protection.ts'
-import { isForInsiders } from './open-hosts.ts'
 
 /** Whether a value that visitors send opens the rule. A block of some headers, as against hotlinks, hides nothing. */
 export function hasSecretException(rule: SiteRule): boolean {

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { createCallerCheck } from './callers.ts'
 import { readCompose } from './compose/compose-file.ts'
 
@@ -17,7 +19,7 @@ const check = createCallerCheck(
       return new Map(root in rules ? [[path, Buffer.from(rules[root]!)]] : [])
     },
   },
-  site => site === 'ruled',
+  () => ({ isRestricted: site => site === 'ruled', of: () => undefined }),
 )
 const compose = (options: string) =>
   readCompose(`services: { web: { image: x, ports: [80] } }\nx-inxt: { ${options} }`, {})
@@ -47,6 +49,52 @@ for (const [site, target, refusal] of calls)
   test(`${site} ${refusal ? 'cannot' : 'can'} forward to ${target}`, async t => {
     assert.match((await check({ site, target }, application, t)) ?? '', refusal ?? /^$/)
   })
+
+const login = { action: 'password', secret: 'STAFF' } as const
+const admin = { ...login, when: { paths: ['/admin'] } }
+/** A text is a `_proxy.json`. */
+type Protection = SiteRule | string | undefined
+const ingresses: [main: Protection, own: Protection, isOpen: boolean, callers?: string[]][] = [
+  [login, undefined, false],
+  [password, undefined, false],
+  ['{', undefined, false],
+  [admin, undefined, false],
+  [{ action: 'block', when: { paths: ['/admin'] } }, undefined, false],
+  [{ action: 'block', unless: { addresses: ['192.0.2.0/24'] } }, undefined, false],
+  [login, admin, false],
+  [login, { ...login, when: { methods: ['POST'] } }, false],
+  [login, '{ "access": [{ "path": "/*", "rate": "10/s" }] }', false],
+  [login, undefined, true, ['app-api']],
+  [login, password, true],
+  [password, login, true],
+  [admin, admin, true],
+  [{ action: 'block', when: { addresses: ['192.0.2.1'] } }, undefined, true],
+  [{ action: 'limit', count: 1, periodS: 1 }, undefined, true],
+  [{ ...login, when: { hosts: ['staging.example.org'] } }, undefined, true],
+  ['{ "access": [{ "path": "/*", "rate": "10/s", "deny": "192.0.2.1" }] }', undefined, true],
+]
+test('a further ingress is closed while it is less protected than the main site', async t => {
+  for (const row of ingresses) {
+    const [main, own, isOpen, callers] = row
+    const of = (site: string): Protection => (site === 'app' ? main : own)
+    const check = createCallerCheck(
+      { belongTogether: () => true, rootOf: site => site },
+      {
+        read: async (root, path) =>
+          new Map(typeof of(root) === 'string' ? [[path, Buffer.from(`${of(root)}`)]] : []),
+      },
+      () => ({
+        isRestricted: site => typeof of(site) === 'object',
+        of: site =>
+          typeof of(site) === 'object' ? packRules([packSiteRule('1', of(site) as SiteRule)]) : undefined,
+      }),
+    )
+    for (const site of own === undefined ? ['app-api', 'blog'] : ['app-api']) {
+      const refusal = await check({ site, target: 'api.app' }, { ...application, callers }, t)
+      assert.match(refusal ?? '', isOpen ? /^$/ : /app-api is less protected than app/, JSON.stringify(row))
+    }
+  }
+})
 
 test('callers are a list of site names', () => {
   for (const value of ['blog', '["*"]', '[blog.example.org]'])

@@ -1,22 +1,27 @@
 // Decides which sites and applications may send requests to an application.
 //
 // A forwarded request skips the access rules of the ingress's own site. Belonging to the same team is not enough for
-// that, because keys and members can be limited to single sites.
+// that, because keys and members can be limited to single sites. A further ingress stays closed while its site is less
+// protected than the application's.
 
 import { LRUCache } from 'lru-cache'
 import { fileText } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
+import { type PackedRule, packAccessRule } from '../../edge/rules/packed-rules.ts'
+import { protectionLevel, protectionLevels } from '../../edge/rules/protection-level.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
-import type { HostedSites } from '../host.ts'
+import type { Host, HostedSites } from '../host.ts'
 import type { SiteFiles } from '../site-files.ts'
 import type { Application } from './application.ts'
 import { splitTarget } from './ingress-socket.ts'
+
+type Asker = { readonly signal: AbortSignal }
 
 /** Returns why `site` may not reach `target`, which is `NAME` or `INGRESS.NAME`. */
 export type CallerCheck = (
   call: { readonly site: string; readonly target: string },
   application: Pick<Application, 'furtherEntrances' | 'callers'>,
-  asker: { readonly signal: AbortSignal },
+  asker: Asker,
 ) => Promise<string | undefined>
 
 const fileLimits = { bytesMax: 1024 * 1024, filesMax: 1 }
@@ -24,21 +29,29 @@ const fileLimits = { bytesMax: 1024 * 1024, filesMax: 1 }
 export function createCallerCheck(
   sites: Pick<HostedSites, 'belongTogether' | 'rootOf'>,
   files: SiteFiles,
-  isRestricted: (label: string) => boolean,
+  siteRules: () => Pick<Host['siteRules'], 'isRestricted' | 'of'>,
 ): CallerCheck {
-  const publicRoots = new LRUCache<string, boolean>({ max: 1000 })
+  const fileRules = new LRUCache<string, readonly PackedRule[] | 'unknown'>({ max: 1000 })
   // Reads the live version, because `inxt proxy --rules` changes the rules without a deployment.
-  const isPublic = async (site: string, asker: { readonly signal: AbortSignal }): Promise<boolean> => {
+  const fileRulesOf = async (site: string, { signal }: Asker) => {
     const root = sites.rootOf(site)
-    if (root === undefined || isRestricted(site)) return false
-    if (!publicRoots.has(root)) {
-      const bytes = (await files.read(root, proxyFileName, fileLimits, asker.signal)).get(proxyFileName)
-      publicRoots.set(
-        root,
-        bytes === undefined || parseProxyFile(fileText(bytes)).settings?.access.length === 0,
-      )
+    if (root === undefined) return 'unknown'
+    if (!fileRules.has(root)) {
+      const bytes = (await files.read(root, proxyFileName, fileLimits, signal)).get(proxyFileName)
+      const access = bytes === undefined ? [] : parseProxyFile(fileText(bytes)).settings?.access
+      fileRules.set(root, access?.flatMap(rule => [...packAccessRule('', rule)]) ?? 'unknown')
     }
-    return publicRoots.get(root)!
+    return fileRules.get(root)!
+  }
+  const isPublic = async (site: string, asker: Asker): Promise<boolean> => {
+    const inFile = siteRules().isRestricted(site) ? 'unknown' : await fileRulesOf(site, asker)
+    return inFile !== 'unknown' && inFile.length === 0
+  }
+  const levelOf = async (site: string, asker: Asker): Promise<number> => {
+    const [own, inFile] = [siteRules().of(site), await fileRulesOf(site, asker)]
+    if (own === 'unknown' || inFile === 'unknown') return protectionLevels.whole
+    const rules = [...(own?.rules ?? []), ...inFile]
+    return Math.max(0, ...rules.map(rule => protectionLevel({ ...rule, action: rule.effect.action })))
   }
   return async ({ site, target }, { furtherEntrances = [], callers = [] }, asker) => {
     const { name, ingress } = splitTarget(target)
@@ -47,12 +60,17 @@ export function createCallerCheck(
     if (site === name) return undefined
     const ownSite = ingress === '' ? name : `${name}-${ingress}`
     const isRelated = sites.belongTogether(site, name)
-    if (isRelated && (site === ownSite || callers.includes(site))) return undefined
+    if (isRelated && callers.includes(site)) return undefined
     try {
+      const isUndecided = isRelated && ingress !== '' && !callers.includes(ownSite)
+      const needed = isUndecided ? await levelOf(name, asker) : 0
+      if (needed > 0 && needed > (await levelOf(ownSite, asker)))
+        return `${ownSite} is less protected than ${name}; its owner must add a rule, or list it in x-inxt.callers`
+      if (isRelated && site === ownSite) return undefined
       if ((isRelated || ingress === '') && (await isPublic(ownSite, asker))) return undefined
     } catch (error) {
       if (!isFault(error)) throw error
-      return `the access rules of ${ownSite} cannot be read: ${error.message}`
+      return `the access rules of ${target} cannot be read: ${error.message}`
     }
     return isRelated
       ? `${target} is not public, and x-inxt.callers in its Compose file does not list ${site}`

@@ -49,7 +49,7 @@ export async function openHosting(
   // Podman and the other tools run in other working folders.
   const folder = resolve(host.folder, 'hosting')
   const files = siteFiles(sites.getBlock)
-  const checkCaller = createCallerCheck(sites, files, label => host.siteRules.isRestricted(label))
+  const checkCaller = createCallerCheck(sites, files, () => host.siteRules)
   const findPublished = createApplications(sites, files, host.isPrivateNetwork)
   const { find, invite } = await openStandbyMachines(host, findPublished)
   const orders = await openServiceOrders(host, find)
