@@ -25,10 +25,10 @@ import { removeRecords, requireHostTargets, setRecords, undoChange } from './edi
 import { hostOf } from './guard-domain.ts'
 import { mailHostNames, requireMailKept } from './guard-mail.ts'
 import { teamOf } from './open-zone.ts'
-import { requireMailOfOthers } from './other-zones-mail.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
 import { addedSubdomainsOf, cutsOf, subdomainsOf } from './subdomains.ts'
+import { requireMailOfOthers } from './zone-mail.ts'
 
 export interface ChangeRequest extends DomainRequest {
   /** Return the diff and warnings without changing anything. */
@@ -188,7 +188,7 @@ async function requireMailAfter(session: DomainSession, draft: Draft): Promise<v
     const cuts = cutsOf(domain, (await subdomainsOf(session).catch(withoutFault)) ?? [])
     requireMailKept({ ...change, before: [...before, ...cuts], after: [...after, ...cuts] })
   }
-  await requireMailOfOthers(session, change)
+  await requireMailOfOthers(session, before, after)
 }
 
 /** Fault input/invalid if the draft gives a name a second SPF, DKIM or DMARC record. */

@@ -35,6 +35,7 @@ export interface DomainRequest extends SignedRequest {
 
 export interface DomainSession extends AsyncDisposable {
   readonly domain: string
+  readonly owner: string
   readonly network: Network
   readonly zone: RemoteZone
   /** Set only if the request has a key file. */
@@ -99,6 +100,7 @@ export async function openDomain(request: DomainRequest, names?: readonly string
   const closing = stack.move()
   return {
     domain,
+    owner,
     network,
     zone,
     key: file?.key,

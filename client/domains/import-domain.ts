@@ -52,7 +52,8 @@ import { type ImportedZone, importRecords } from './read-export.ts'
 import { readExportOf } from './read-upload.ts'
 import { reviewZone, type ZoneReview } from './review-zone.ts'
 import { scanZone } from './scan-zone.ts'
-import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
+import { recordsOf, servedKeys } from './served-records.ts'
+import { requireMailInZone, requireMailOfOthers } from './zone-mail.ts'
 
 export interface ImportRequest extends DomainRequest, SigningChoices {
   /** A zone file, or an export of a provider. Without it, name servers are asked. */
@@ -208,6 +209,7 @@ export async function storeImport(
   const author = request.dryRun ? undefined : await session.author()
   if (!request.dropMx) {
     requireMailKept({ domain, network: session.network, before: source, after: sets })
+    await requireMailOfOthers(session, source, sets)
     const served = await recordsOf(session)
     await requireMailInZone(session, served, parent, sets)
     if (served.sets.some(isOwnSet) && !sets.some(isOwnSet))

@@ -14,6 +14,7 @@ import { requireMailKept } from './guard-mail.ts'
 import { authorOf, openZone } from './open-zone.ts'
 import { readPublishedFile } from './published-file.ts'
 import { fileOnChain, keepFileInLog, servedRecords } from './served-records.ts'
+import { requireMailOfOthers } from './zone-mail.ts'
 
 interface Claimed {
   readonly claim: ClaimEntry
@@ -53,18 +54,19 @@ export async function requireMailMoved(claimed: Claimed, chain: OpenChain, netwo
     fileOnChain(chain, answering, claimed.label),
   )
   requireReadable(domain, file, uncheckedMail)
-  if (!sets.some(({ type }) => type === 'MX')) return
+  if (sets.length === 0) return
   const parent = await askParent(answering, log.id)
-  if (parent.isUnanswered)
+  if (parent.isUnanswered && sets.some(({ type }) => type === 'MX'))
     throw new Fault('net/unreachable', `no edge answers with the name servers of ${domain}`, uncheckedMail)
-  if (dependsOnEdges(parent))
-    requireMailKept(
-      { domain, before: sets, after: [] },
-      {
-        hint: 'Change the name servers at the registrar first.',
-        terminalHint: 'Or use --drop-mx if the domain needs no mail.',
-      },
-    )
+  if (!dependsOnEdges(parent)) return
+  requireMailKept(
+    { domain, before: sets, after: [] },
+    {
+      hint: 'Change the name servers at the registrar first.',
+      terminalHint: 'Or use --drop-mx if the domain needs no mail.',
+    },
+  )
+  await requireMailOfOthers({ ...log.id, network, chain: async () => chain }, sets, [])
 }
 
 /** Returns undefined if the edges know no such claim, and so serve nothing for it. Faults as `openZone`. */

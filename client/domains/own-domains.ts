@@ -93,6 +93,7 @@ export async function sessionOn(
   let author: Author | undefined
   return {
     domain: claimed.claim.name,
+    owner: claimed.claim.owner,
     network,
     zone: await openZone(chain, claimed.claim, network.edges, { claimMs, copies }),
     key: undefined,

@@ -1,37 +1,27 @@
 // Finds the records that a domain has now, wherever they are: in its log, in a published zone file, or at its
 // previous provider. Operations compare with them before they change anything.
 
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
-import { type RecordSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
-import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
+import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
-import { types } from '../../resolver/wire/codes.ts'
-import { parseName } from '../../resolver/wire/name.ts'
-import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { otherServersOf, type Parent } from './ask-parent.ts'
 import type { DomainSession } from './domain-session.ts'
-import { keyOctets, keysIn, requireReadable, uncheckedMail } from './guard-domain.ts'
-import { type MailChange, requireMailKept } from './guard-mail.ts'
+import { keyOctets, keysIn } from './guard-domain.ts'
 import { type PublishedFile, readPublishedFile } from './published-file.ts'
 import type { RemoteZone } from './remote-zone.ts'
-import { askServers } from './scan-zone.ts'
 
 export interface ServedRecords {
   readonly sets: readonly RecordSet[]
   /** Zone file that the edges serve instead of the log's record sets. */
   readonly file: PublishedFile | undefined
 }
-
-/** Hosts beyond which aliases of mail servers are not followed. */
-const mailHostsMax = 16
 
 /** Returns the zone file that the chain names for a site. Faults: chain/*. */
 export async function fileOnChain(
@@ -61,38 +51,6 @@ export function recordsOf(session: DomainSession): Promise<ServedRecords> {
   const { domain, zone, network } = session
   const onChain = async () => fileOnChain(await session.chain(), network.edges, (await session.claim()).label)
   return servedRecords(domain, zone.log, network.edges, onChain)
-}
-
-/** Returns the MX records at the previous provider and the addresses of their hosts, if it answers. */
-async function mailElsewhere(domain: string, parent: Parent): Promise<RecordSet[]> {
-  const apex = parseName(domain)
-  const ask = async (name: string, type: number): Promise<RecordSet[]> => {
-    const answer = await askServers(otherServersOf(parent), absoluteName(name, apex), type).catch(
-      withoutFault,
-    )
-    return setsOfRecords(answer?.records ?? [], apex)
-  }
-  const sets = await ask('@', types.MX)
-  const hosts = new Set(sets.flatMap(set => hostsNamedBy(set, apex)))
-  for (const host of hosts) {
-    const found = (await Promise.all([ask(host, types.A), ask(host, types.AAAA)])).flat()
-    sets.push(...found)
-    if (hosts.size < mailHostsMax)
-      for (const next of found.flatMap(set => hostsNamedBy(set, apex))) hosts.add(next)
-  }
-  return sets
-}
-
-/** Checks the records that replace a whole zone. Faults: dns/drops-mail, content/missing. */
-export async function requireMailInZone(
-  { domain, network }: Required<Pick<MailChange, 'domain' | 'network'>>,
-  { sets, file }: ServedRecords,
-  parent: Parent | undefined,
-  after: readonly RecordSet[],
-): Promise<void> {
-  requireReadable(domain, file, uncheckedMail)
-  const elsewhere = parent ? await mailElsewhere(domain, parent) : []
-  requireMailKept({ domain, network, before: [...sets, ...elsewhere], after })
 }
 
 /**

@@ -13,9 +13,12 @@ export async function subdomainsOf(session: DomainSession): Promise<string[]> {
 }
 
 /** Returns all claims of the domain's team or owner. Faults: chain/*. */
-export async function claimsBeside({ chain, zone }: DomainSession): Promise<readonly ClaimEntry[]> {
+export async function claimsBeside({
+  chain,
+  owner,
+}: Pick<DomainSession, 'chain' | 'owner'>): Promise<readonly ClaimEntry[]> {
   const { rpc, addresses } = await chain()
-  return (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(await chain(), zone.log.id.owner))
+  return (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(await chain(), owner))
 }
 
 /** Returns only those that the team of a private network has added, which edges always answer for. Faults: chain/*. */

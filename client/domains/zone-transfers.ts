@@ -24,7 +24,8 @@ import { admissionHint } from './give-secrets.ts'
 import { keyOctets, keysIn, requireStillValid } from './guard-domain.ts'
 import { requireAcceptedKeys } from './known-keys.ts'
 import { newGrant, requireNew } from './new-grant.ts'
-import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
+import { recordsOf, servedKeys } from './served-records.ts'
+import { requireMailInZone } from './zone-mail.ts'
 
 export interface NameServerRequest extends DomainRequest {
   /** An IP address, with a port unless that is 53. */

@@ -38,13 +38,8 @@ import { nameServersToEnter } from '../domains/name-servers.ts'
 import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
 import type { PublishedFile } from '../domains/published-file.ts'
 import type { RemoteZone } from '../domains/remote-zone.ts'
-import {
-  fileOnChain,
-  keepFileInLog,
-  requireMailInZone,
-  type ServedRecords,
-  servedRecords,
-} from '../domains/served-records.ts'
+import { fileOnChain, keepFileInLog, type ServedRecords, servedRecords } from '../domains/served-records.ts'
+import { requireMailInZone } from '../domains/zone-mail.ts'
 import { zoneWarnings } from '../domains/zone-warnings.ts'
 import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -272,9 +267,12 @@ export class PublicationTarget {
     if (foreign.length > 0)
       this.#site.onWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
     for (const warning of zoneWarnings(domain, after)) this.#site.onWarning(warning)
-    const network = { suffix: this.#site.chain.addresses.suffix, edges: this.#site.live }
     requireNewPoliciesLegible({ domain, before, after })
-    if (!dropsMail) await requireMailInZone({ domain, network }, this.#served, parent, after)
+    const { chain, live, name } = this.#site
+    const { owner } = this.#claimed?.claim ?? (await readName(chain.reader, chain.addresses, name))
+    const network = { suffix: chain.addresses.suffix, edges: live }
+    const zone = { domain, owner, network, chain: async () => chain }
+    if (!dropsMail) await requireMailInZone(zone, this.#served, parent, after)
     if (parent === undefined) return
     const keys = keysIn(after) ?? []
     const signatures = records

@@ -315,6 +315,13 @@ describe('operations of the dashboard', () => {
     await addRecord(host)
     await addRecord(mx)
     await assert.rejects(removeRecord(host), /post.test would have no mail server/)
+    const file = join(team.folder, 'without-relay.zone')
+    const importing = async (text: string) => {
+      await writeFile(file, `$ORIGIN ${domain}.\n@ 60 MX 10 mx.example.net.\n${text}`)
+      return importDomain({ ...asAda(), domain, file, dryRun: true })
+    }
+    await assert.rejects(importing(''), /post.test would have no mail server/)
+    await importing('relay 60 A 192.0.2.26\n')
     await removeRecord({ ...mx, dropMx: true })
     await removeRecord(host)
   })
@@ -424,6 +431,20 @@ describe('operations of the dashboard', () => {
     await assert.rejects(keepZoneFile(other), { code: 'dns/drops-mail' })
     await assert.rejects(keepZoneFile(other), { code: 'dns/drops-mail' }, 'a failed run keeps its copy')
     assert.equal((await keepZoneFile({ ...other, dropMx: true }))?.edges.length, 1)
+  })
+
+  test("a zone file keeps the host that another domain's mail needs", async () => {
+    const file = join(team.folder, 'mail.zone')
+    const request = { ...asAda(), site: 'mail', file, keys: join(team.folder, 'keys') }
+    const bare = await readFile(file, 'utf8')
+    await writeFile(file, `${bare}relay 60 A 192.0.2.25\n`)
+    await publishZoneFile(request)
+    const mx = { ...asAda(), domain: 'post.test', name: '@', type: 'MX', data: '1 relay.mail.cdn.test.' }
+    await addRecord(mx)
+    await writeFile(file, bare)
+    await assert.rejects(publishZoneFile(request), /post.test would have no mail server/)
+    await removeRecord({ ...mx, dropMx: true })
+    await publishZoneFile(request)
   })
 
   test('scaling publishes the new number, and fails if no machine runs the application', async () => {
