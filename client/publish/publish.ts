@@ -44,7 +44,8 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
     holders: summary.holders,
     changes,
     prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
-    goLive: () => session.goLive(owned, root, ensureStored, { source, startedAt, dropEarlier, newKey }),
+    goLive: () =>
+      session.goLive(owned, root, ensureStored, { source: source ?? {}, startedAt, dropEarlier, newKey }),
   })
   await notePublished(request.repository, owned.label, commit)
   if (originWarning !== undefined) request.onWarning?.(originWarning)

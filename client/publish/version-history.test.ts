@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { previousPosition, requireSite, type SitePreview } from './version-history.ts'
+import { descriptionOf, previousPosition, requireSite, type SitePreview } from './version-history.ts'
 
 test('a name without a site is told apart from a site without an earlier version', () => {
   assert.throws(() => requireSite('mysit', { versions: [], previews: [] }), {
@@ -12,4 +12,20 @@ test('a name without a site is told apart from a site without an earlier version
   const versions = [{ cid: 'a', at: 0, block: 1, by: 'ada' }]
   requireSite('mysite', { versions, previews: [] })
   assert.throws(() => previousPosition(versions), { message: 'there is no earlier version' })
+})
+
+test('publications of the same files get their own descriptions, or none', () => {
+  /** A letter is a version, and a digit after it a message. */
+  const messages = (history: string, ...lists: string[]): string => {
+    const all = [...history].map(cid => ({ cid }))
+    const noted = lists.map(list => list.split(' ').map(([root, message]) => ({ root: root!, message })))
+    return all.map((_, i) => descriptionOf(all, i, noted)?.message ?? '-').join('')
+  }
+  assert.equal(messages('aba', 'a3 b2', 'b2 a1'), '321')
+  assert.equal(messages('aba', 'a b2', 'b2 a1'), '-21')
+  assert.equal(messages('aba', 'a3 b2', 'b2 a'), '32-')
+  assert.equal(messages('ababa', 'a5 b4', 'b4 a3', 'a3 b2', 'b2 a1'), '54321')
+  assert.equal(messages('aba', 'a1 b2'), '121', 'a rollback')
+  assert.equal(messages('ababa', 'a5 b2', 'b2 a1'), '52-21', 'two rollbacks, and a publication')
+  assert.equal(messages('ba', 'b2 a', 'a1'), '21')
 })

@@ -5,7 +5,7 @@ import { versionId } from '../../edge/sites/version-hosts.ts'
 import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { keptVersionsMax } from '../../registry-contract/signed/noted-versions.ts'
+import { keptVersionsMax, type NotedVersion } from '../../registry-contract/signed/noted-versions.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
 import { historyHelp } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -117,12 +117,10 @@ export async function describeVersions(
   const { suffix } = chain.addresses
   const urlOf = (host: string | undefined): string | null => (host && bestUrl(siteUrls(host, edges))) || null
   const kept = notes.find(note => !note.isPreview)?.versions ?? []
-  const described = [...kept, ...past.flatMap(note => note.versions)].filter(
-    ({ commit, message, branch }) => commit ?? message ?? branch,
-  )
+  const lists = [kept, ...past.map(note => note.versions)]
   const versions = all.slice(0, countMax).map((version, i) => {
     const isThis = ({ root }: { root: string }): boolean => root === version.cid
-    const { root: _, ...source } = described.find(isThis) ?? { root: undefined }
+    const { root: _, ...source } = descriptionOf(all, i, lists) ?? { root: undefined }
     const root = kept.find(isThis)?.root
     const isRollback = version.cid !== null && all.slice(i + 1).some(({ cid }) => cid === version.cid)
     const url = urlOf(root && versionHost(root, label, suffix))
@@ -139,6 +137,25 @@ export async function describeVersions(
       return { cid, at, ...source, url: urlOf(versionHost(cid, label, suffix)), branchUrl }
     })
   return { versions, previews, isComplete: hasAll || versions.length === countMax }
+}
+
+/**
+ * Returns what the publisher of `all[i]` has said. Lists describe files, so publications of the same files are paired
+ * with their descriptions in order. Both arguments have the newest first.
+ */
+export function descriptionOf(
+  all: readonly Pick<SiteVersion, 'cid'>[],
+  i: number,
+  lists: readonly (readonly NotedVersion[])[],
+): NotedVersion | undefined {
+  const same = all.flatMap(({ cid }, position) => (cid === all[i]!.cid ? position : []))
+  const entries = lists.flatMap(list => list.find(({ root }) => root === all[i]!.cid) ?? [])
+  if (same.length === 1) return entries.find(({ commit, message, branch }) => commit ?? message ?? branch)
+  const told = entries.filter((entry, k) => JSON.stringify(entry) !== JSON.stringify(entries[k - 1]))
+  if (i === same[0] || told.length === 1) return told[0]
+  if (i === same.at(-1)) return told.at(-1)
+  // A rollback adds no description, so the pairs in between may be unknown.
+  return told.length === same.length ? told[same.indexOf(i)] : undefined
 }
 
 /** Fault input/invalid if nothing was ever published under the name, which is usually a typo. */

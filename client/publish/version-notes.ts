@@ -203,7 +203,8 @@ export async function keepVersions(
     earlier.length > 0 &&
     (isDeleted || name.isClearedFirst || newKey === true || (await addsGuard(session, live!, root)))
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
-  const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
+  const given = source ?? known
+  const { branch: _, ...first } = { ...(root === live ? republished(kept, root, given) : given), root }
   // See `deletesEarlier` for the repeated root.
   const versions = [first, ...(isDeleted ? [{ root }] : isDropped ? [] : earlier)].slice(0, keptVersionsMax)
   const at = timeAfter([last?.at ?? 0, ...listedAt], startedAt ?? Date.now())
@@ -221,6 +222,12 @@ export async function keepVersions(
       `no edge has dropped the earlier versions: ${sent.refusal?.message ?? 'none answers'}`,
     )
   return { ...sent, droppedEarlier: isDropped && !isIgnored }
+}
+
+/** The live files add no publication, so the last one keeps its message. The gate needs the newest commit, though. */
+function republished(kept: readonly NotedVersion[], root: string, source?: VersionSource): VersionSource {
+  const { commit, isModified } = source ?? {}
+  return { ...kept.find(version => version.root === root), ...(commit && { commit, isModified }) }
 }
 
 /** A version that cannot be read counts as one without guards. */

@@ -1,7 +1,7 @@
 // Earlier lists of kept versions, which name the files, messages and commits of versions that are offline.
 //
-// An edge copies every tenth list, and each list that a shorter one replaces, with its publisher's signature. These
-// lists keep no version online.
+// An edge copies every tenth list, and each list that a shorter one replaces, or one that describes the same files
+// differently, with its publisher's signature. These lists keep no version online.
 
 import { Fault, unlessFault } from '../../base/fault.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
@@ -65,7 +65,8 @@ export async function openPastLists(
     keep(label, added, replaced) {
       // A full or damaged table must not stop the publication.
       const copy = (list: StoredNote) => unlessFault(() => lists.add(label, list, true))
-      if (!added.note.isPreview && replaced && leavesOut(added.note, replaced.note)) copy(replaced)
+      const isNeeded = (last: VersionNote) => leavesOut(added.note, last) || redescribes(added.note, last)
+      if (!added.note.isPreview && replaced && isNeeded(replaced.note)) copy(replaced)
       const last = added.note.versions[keptVersionsMax - 1]
       if (added.note.isPreview || !(last?.commit ?? last?.message)) return
       const copied = listsOf(label).flatMap(({ note }) => note.versions.map(one => JSON.stringify(one)))
@@ -81,6 +82,12 @@ export async function openPastLists(
 }
 
 const rootsOf = ({ versions }: VersionNote): string[] => versions.map(({ root }) => root)
+
+/** Whether earlier files are published again in other words. A further commit of the live files is no publication. */
+function redescribes({ versions: [next] }: VersionNote, { versions }: VersionNote): boolean {
+  const last = versions.find(({ root }) => root === next!.root)
+  return !!last && (last.message !== next!.message || (last !== versions[0] && last.commit !== next!.commit))
+}
 
 /** Whether the next list alone no longer tells which files stay. */
 function leavesOut(next: VersionNote, last: VersionNote): boolean {
