@@ -87,7 +87,7 @@ async function compareFiles(
   const flaws = (next.flaws ?? []).flatMap(flaw => withoutAllowed(flaw, allow) ?? [])
   if (flaws.length === 0 && !lacksStartPage) return []
   const root = await liveRootOf(site)
-  if (root === undefined) return flaws.filter(({ isLoss, isCertain }) => !isLoss || isCertain)
+  if (root === undefined) return flaws
   // An encrypted site hides its paths, so nobody can tell whether a flaw is new.
   if ((await isEncrypted(next.root, next.get)) && (await isEncrypted(root, site.get)))
     return flaws.map(flaw => ({ ...flaw, isWarning: !flaw.isCertain }))

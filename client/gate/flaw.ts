@@ -8,7 +8,7 @@ export interface Flaw extends Finding {
   readonly isIn: (live: VersionFiles, path: string) => Promise<boolean>
   /** Set if it stops an encrypted site too, whose live version cannot be compared. */
   readonly isCertain?: boolean
-  /** Set if the version lacks the paths. That matters only for those that are live. */
+  /** Set if the version lacks the paths. Once the site has a version, only those that are live count. */
   readonly isLoss?: boolean
 }
 

@@ -9,7 +9,6 @@ import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
 import { privateFolder } from '../../content/private-files.ts'
 import { isHashed, viteHashOf } from '../../edge/sites/file-cache-control.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
-import { settingsFiles } from '../../edge/sites/rule-files.ts'
 import { readBuildRecord } from '../project/build-record.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 import { referredAmong } from './referred-files.ts'
@@ -58,14 +57,12 @@ export async function findLeftovers(
   )
   // Every change renames a file with a content hash.
   const isRenamed = (path: string) => isHashed(path.split('/')) || viteHashOf(path) !== undefined
-  // A site must not start without its scripts either.
+  // A version needs its scripts, even if they have never been live.
   const needed = new Set(referred.filter(path => !path.endsWith('.html')))
   const loss = { check, what: lossText, advice: lossAdvice, isLoss: true } as const
   const others = unexplained.filter(path => !needed.has(path) && !isRenamed(path))
   const flaws: Flaw[] = [
-    { ...loss, paths: others.filter(path => !settingsFiles.includes(path)), isIn: mayHave },
-    // Nor without its rules, whose absence no page shows.
-    { ...loss, paths: others.filter(path => settingsFiles.includes(path)), isIn: mayHave, isCertain: true },
+    { ...loss, paths: others, isIn: mayHave },
     { ...loss, paths: unexplained.filter(path => needed.has(path)), isIn: async () => true, isCertain: true },
     {
       check,

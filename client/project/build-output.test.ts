@@ -246,9 +246,11 @@ test('a build that may be incremental loses what it has skipped, unless a commit
   rmSync(join(base, 'src'), { recursive: true })
   commit(base, { 'static/_headers': '_headers' })
   const { leftovers } = await finish('index.html', '<script src=/assets/cart-3f9a1c7e.js></script>')
-  const [ifLive, rules, always] = await findLeftovers(folder, await scanFolder(folder, {}), leftovers)
-  assert.deepEqual([ifLive?.isLoss, ifLive?.paths?.toSorted()], [true, ['edited.html', 'menu.pdf']])
-  assert.deepEqual([rules?.isLoss, rules?.isCertain, rules?.paths], [true, true, ['_headers']])
+  const [ifLive, always] = await findLeftovers(folder, await scanFolder(folder, {}), leftovers)
+  assert.deepEqual(
+    [ifLive?.isLoss, ifLive?.paths?.toSorted()],
+    [true, ['_headers', 'edited.html', 'menu.pdf']],
+  )
   assert.deepEqual(
     [always?.isLoss, always?.isCertain, always?.paths],
     [true, true, ['assets/cart-3f9a1c7e.js']],

@@ -7,7 +7,7 @@ import { describe, test } from 'node:test'
 import { commit, gitIn, lfsPointer, write } from '../../client/gate/testing-repository.ts'
 import { filesIn } from '../../client/project/output-files.ts'
 import { planPublish, publish, publishPreview } from '../../client/publish/publish-site.ts'
-import { promote, rollback } from '../../client/publish/site-versions.ts'
+import { listVersions, promote, rollback } from '../../client/publish/site-versions.ts'
 import { inxtPath, outputOf, ran } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { shareDevnet } from './suite-devnet.ts'
@@ -103,14 +103,33 @@ describe('the gate', () => {
     assert.match(outputOf(await inxt(folder, 'publish'), 'publish'), /: 1 file changed \(index.html\)/)
   })
 
-  test('a new site does not start without the rules that an incremental build has skipped', async () => {
-    const { name, folder } = siteCalled('gate-first')
+  test('a new site does not start without the rules or downloads that an incremental build has skipped', async () => {
+    const { name, folder, clone } = siteCalled('gate-first')
     const project = { name, folder: 'dist', build: 'mkdir -p dist && cp index.html dist' }
     commit(folder, { 'inxt.json': JSON.stringify(project), '.gitignore': 'dist', ...page('Monday') })
-    write(folder, { 'dist/_headers': '/*\n  X-Frame-Options: DENY\n', 'dist/old.html': '' })
+    write(folder, { 'dist/_headers': '/*\n  X-Frame-Options: DENY\n' })
     assert.match((await inxt(folder, 'publish')).stderr, /would lose files .*: _headers\n/)
     await rm(join(folder, 'dist/_headers'))
-    assert.match(outputOf(await inxt(folder, 'publish'), 'publish'), /1 file added \(index.html\)/)
+    write(folder, { 'dist/menu.pdf': 'no page links to it' })
+    assert.match((await inxt(folder, 'publish')).stderr, /would lose files .*: menu.pdf\n/)
+    assert.match(
+      outputOf(await inxt(clone('gate-clean'), 'publish'), 'publish'),
+      /1 file added \(index.html\)/,
+    )
+  })
+
+  test('the same files are published again, and each publication keeps its message', async () => {
+    const { name, folder, options } = siteCalled('gate-words')
+    const after = async (text: string, message?: string) => {
+      write(folder, page(text))
+      await publish(folder, name, { ...options, ...(message && { source: { message } }) })
+      return (await listVersions(options)).versions.map(version => version.message ?? '-').join(' ')
+    }
+    assert.equal(await after('Monday', 'first'), 'first')
+    assert.equal(await after('Monday', 'unchanged'), 'first')
+    assert.equal(await after('Tuesday', 'second'), 'second first')
+    assert.equal(await after('Monday', 'third'), 'third second first')
+    assert.equal(await after('Tuesday'), '- third second first')
   })
 
   test('a clone without the ignored videos does not take them off the site', async () => {
