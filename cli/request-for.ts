@@ -35,6 +35,10 @@ export function requestOn(network: Network, options: RequestOptions): Required<S
     passphrase,
     openWallet: printingWallet(options, walletFile, passphrase),
     onEarlier: noteEarlier,
+    onIncomplete(text) {
+      printWarning(text)
+      process.exitCode = 2
+    },
     ...printerFor(options),
     confirm: cost => confirmCost(cost, noticeTerminal({ json }), yes, options.buyLimit),
     ask: askerFor(options),

@@ -2,8 +2,12 @@
 // one chain, and each has owners of its own.
 
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { Interface } from 'ethers/abi'
@@ -390,6 +394,46 @@ describe('payments', () => {
     assert.deepEqual(await states(), [])
   })
 
+  test('an endpoint cannot hide the bills of an account without a name from the operator', async () => {
+    await freshEdges()
+    const owner = await customer('sold')
+    const payer = owner.address.toLowerCase()
+    await network.endPeriod(edges)
+    edges[0].serve('sold', 2)
+    await network.endPeriod(edges)
+    await inxt('earnings', 'claim', ...onEdge(edges[0].folder), '--yes')
+    await network.transferName('sold', owner, await newOwner())
+    const contracts = [network.contracts.accounts, network.contracts.payments].map(one => one.toLowerCase())
+    let isHiding = false
+    const isHidden = ({ address, topics }: { address: string; topics: string[] }) =>
+      isHiding && contracts.includes(address) && topics.some(topic => topic.endsWith(payer.slice(2)))
+    await using endpoint = createServer(async (request, response) => {
+      const [headers, body] = [{ 'content-type': 'application/json' }, await text(request)]
+      const answer = await (await fetch(network.chain.anvil.url, { method: 'POST', headers, body })).text()
+      const hide = (key: string, value: unknown) =>
+        key === 'result' && Array.isArray(value) ? value.filter(log => !isHidden(log)) : value
+      response
+        .writeHead(200, { ...headers, connection: 'close' })
+        .end(JSON.stringify(JSON.parse(answer, hide)))
+    }).listen(0, '127.0.0.1')
+    await once(endpoint, 'listening')
+    const rpc = `http://127.0.0.1:${(endpoint.address() as AddressInfo).port}`
+    const words = (await as(0)).map(word => (word === network.chain.anvil.url ? rpc : word))
+    const verify = () => commands.run(['earnings', 'verify', ...words, '--json'])
+
+    const honest = await verify()
+    assert.doesNotMatch(honest.stderr, /missing|incomplete/)
+    assert.ok(honest.stdout.includes(payer), honest.stdout)
+    isHiding = true
+    const hidden = await verify()
+    assert.equal(hidden.code, 2)
+    assert.match(hidden.stderr, /Bills may be missing/)
+    edges[0].stop()
+    const unproved = await verify()
+    assert.equal(unproved.code, 2)
+    assert.match(unproved.stderr, /may be incomplete: \S+ did not say which accounts/)
+  })
+
   test('commands and the dashboard choose edges, show the use to its owner alone, and drop an outlier', async () => {
     for (const edge of edges) {
       await edge.loseDisk()
@@ -479,7 +523,10 @@ describe('payments', () => {
 
     const [verified] = await inxt('earnings', 'verify', ...words)
     assert.deepEqual([verified.address, verified.recomputed], [edges[1].address, verified.claimed])
-    const listed = (await inxt('earnings', 'verify', ...noWallet())).at(-1)
+    const unproved = await commands.run(['earnings', 'verify', ...noWallet(), '--json'])
+    assert.equal(unproved.code, 2)
+    assert.match(unproved.stderr, /may be incomplete: without a wallet/)
+    const listed = JSON.parse(unproved.stdout).at(-1)
     assert.deepEqual(
       [listed.claimed, listed.recomputed, listed.unchecked],
       [verified.claimed, null, 'private'],

@@ -7,6 +7,7 @@ import { type QueriesResponse, type QueryTotals, queriesApi } from '../../servic
 import { detailDaysMax, lastDays } from '../../services/usage/api/usage.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
 import { requireCurrentEdges } from '../edges/edge-features.ts'
+import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import { openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
 import { collectFigures, type MissingEdge, requireDays } from '../usage/edge-figures.ts'
 
@@ -83,14 +84,18 @@ export async function readDomainQueries(request: DomainQueriesRequest): Promise<
   requireDays(request.days, detailDaysMax)
   const domain = requireDomain(request.domain)
   await using stack = new AsyncDisposableStack()
-  return await queriesOfDomain(await openWayToEdges(request, stack), domain, request.days)
+  const found = await queriesOfDomain(await openWayToEdges(request, stack), domain, request.days)
+  await reportMissingEdges(request, found.missingEdges)
+  return found
 }
 
 /** Returns the number of DNS queries for each domain that the signer may see. Faults as `readDomainQueries`. */
 export async function listDomainQueries(request: QueriesRequest): Promise<QueriesOfDomains> {
   requireDays(request.days, detailDaysMax)
   await using stack = new AsyncDisposableStack()
-  return await queriesOfDomains(await openWayToEdges(request, stack), request.days)
+  const found = await queriesOfDomains(await openWayToEdges(request, stack), request.days)
+  await reportMissingEdges(request, found.missingEdges)
+  return found
 }
 
 export async function queriesOfDomain(way: QueriesWay, domain: string, days: number): Promise<DomainQueries> {

@@ -11,7 +11,7 @@ export interface LogRequest {
   /** Holder to name in grants. */
   readonly holder?: GrantHolder | undefined
   /** Called once for each edge whose lines are missing. */
-  readonly onMissing: (fault: Fault) => void
+  readonly onMissing: (fault: Fault, edge: EdgeEndpoint) => void
   readonly name: string
   /** Returns the system time in ms. */
   readonly now: () => number
@@ -69,7 +69,7 @@ export function openEdgeLogs<Line extends { readonly at: number }>(
     for (const [i, answer] of answers.entries()) {
       if (!isFault(answer) || missing.has(edges[i]!)) continue
       missing.add(edges[i]!)
-      onMissing(answer)
+      onMissing(answer, edges[i]!)
     }
     return received.flat().sort((a, b) => a.at - b.at)
   }

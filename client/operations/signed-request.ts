@@ -16,6 +16,8 @@ export interface SignedRequest
   > {
   /** Called with each non-fatal warning. */
   readonly onWarning?: (text: string) => void
+  /** Accepts a list that may lack what an edge did not send. Without it, that is the Fault net/unreachable. */
+  readonly onIncomplete?: (text: string) => void
 }
 
 /** Faults: config/unreadable, chain/*, wallet/*. */

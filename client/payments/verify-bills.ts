@@ -14,6 +14,7 @@ import { type BillSource, billsOn, vouchersOn } from '../../registry-contract/pa
 import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
 import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import { nameOwners } from '../edges/account-lists.ts'
+import { reportIncomplete } from '../edges/incomplete-list.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -30,11 +31,11 @@ export interface VerifiedBill extends SentBill {
 }
 
 export interface BillsRequest extends SignedRequest {
-  /** If the wallet cannot be opened, the bills are listed but not recomputed. */
+  /** If the wallet cannot be opened, the bills are not recomputed, and the list is incomplete. */
   readonly isWalletOptional?: boolean
 }
 
-/** Recomputes the recent bills on the chain from the statements of the edges. Faults: wallet/*, chain/*. */
+/** Recomputes the recent bills on the chain from the statements of the edges. Faults: wallet/*, net/*, chain/*. */
 export async function checkBills(request: BillsRequest): Promise<VerifiedBill[]> {
   await using chain = await openChainOf(request, request.network.edges)
   const contracts = new PaymentContracts(chain)
@@ -45,7 +46,14 @@ export async function checkBills(request: BillsRequest): Promise<VerifiedBill[]>
       `No bill is recomputed: the use behind it is private, and no wallet is open (${error.message}).`,
     )
   })
-  return await (wallet ? verifyBills(chain, wallet) : listBills(chain, contracts))
+  if (wallet) return await verifyBills(request, chain, wallet)
+  const hint = 'Open the wallet of the account or of the edge.'
+  reportIncomplete(
+    request,
+    'without a wallet, the bills of accounts that own no name cannot be counted',
+    hint,
+  )
+  return await listBills(chain, contracts, await paidEdges(chain, contracts))
 }
 
 /** An edge may have left the bonuses out. */
@@ -63,47 +71,66 @@ export function recompute(bill: SentBill, { periods, standing }: Statement): big
   )
 }
 
-export function billSourceOf(chain: OpenChain, onMissing?: BillSource['onMissing']): BillSource {
-  return { rpc: chain.rpc, addresses: chain.addresses, payers: () => nameOwners(chain), onMissing }
+export function billSourceOf(
+  chain: OpenChain,
+  onMissing?: BillSource['onMissing'],
+  others: readonly string[] = [],
+): BillSource {
+  const payers = async () => [...(await nameOwners(chain)), ...others]
+  return { rpc: chain.rpc, addresses: chain.addresses, payers, onMissing }
 }
 
-/** Edges keep no statements for older bills. */
+/**
+ * Returns the bills for which edges keep statements: of one account, or else of all. Listed accounts are counted in
+ * addition to the owners of names.
+ */
 export async function recentBills(
   chain: OpenChain,
   contracts: PaymentContracts,
-  payer?: string,
+  payer: string | readonly string[] = [],
   onMissing?: BillSource['onMissing'],
 ): Promise<SentBill[]> {
   const { from } = billableSpan(await newestTime(chain), await contracts.periodS())
-  const bills = await billsOn(billSourceOf(chain, onMissing), { payer, since: from })
+  const [only, others] = typeof payer === 'string' ? [payer, []] : [undefined, payer]
+  const bills = await billsOn(billSourceOf(chain, onMissing, others), { payer: only, since: from })
   return bills.filter(({ start, amount }) => start >= from && amount > 0n)
 }
 
-/** Lists all recent bills, or only those of `account` if it has no edge. */
-export async function listBills(
+/** Takes `payer` as `recentBills` does. */
+async function listBills(
   chain: OpenChain,
   contracts: PaymentContracts,
-  account?: string,
+  edges: readonly PaidEdge[],
+  payer?: string | readonly string[],
 ): Promise<VerifiedBill[]> {
-  const all = await paidEdges(chain, contracts)
-  const edges = new Map(all.map(edge => [edge.entry, edge]))
-  const isOperator = all.some(({ owner, operatorKey }) => account === owner || account === operatorKey)
-  const bills = await recentBills(chain, contracts, isOperator ? undefined : account)
-  return bills.map(bill => ({ ...bill, edge: edges.get(bill.entry), unchecked: 'private' }))
+  const byEntry = new Map(edges.map(edge => [edge.entry, edge]))
+  const bills = await recentBills(chain, contracts, payer)
+  return bills.map(bill => ({ ...bill, edge: byEntry.get(bill.entry), unchecked: 'private' }))
 }
 
 /** Checks the bills that the wallet's account got, and those that its edges sent. */
-export async function verifyBills(chain: OpenChain, wallet: Wallet): Promise<VerifiedBill[]> {
+async function verifyBills(request: BillsRequest, chain: OpenChain, wallet: Wallet): Promise<VerifiedBill[]> {
   await using statements = await Statements.open(chain, wallet)
   const account = wallet.address.toLowerCase()
   const isOwn = (edge?: PaidEdge): boolean => [edge?.owner, edge?.operatorKey].includes(account)
-  const all = await listBills(chain, statements.contracts, account)
-  const bills = all.filter(({ payer, edge }) => payer === account || isOwn(edge))
   const read = async (edge: PaidEdge) => (isOwn(edge) ? statements.all(edge) : [await statements.own(edge)])
-  const billing = [...new Set(bills.flatMap(({ edge }) => edge ?? []))]
-  const found = new Map(
-    await inBatches(billing, async edge => [edge, await read(edge).catch(withoutFault)] as const),
+  const readAll = (edges: readonly PaidEdge[]) =>
+    inBatches(edges, async edge => [edge, await read(edge).catch(withoutFault)] as const)
+  const edges = await paidEdges(chain, statements.contracts)
+  // The contract cannot list its accounts. An edge knows whom it has served, even if they own no name any more.
+  const ofOwn = await readAll(edges.filter(isOwn))
+  for (const [{ address }, stated] of ofOwn)
+    if (stated === undefined) reportIncomplete(request, `${address} did not say which accounts it has served`)
+  const served = ofOwn.flatMap(([, stated = []]) => stated.map(({ payer }) => payer))
+  const all = await listBills(
+    chain,
+    statements.contracts,
+    edges,
+    ofOwn.length > 0 ? [account, ...served] : account,
   )
+  const bills = all.filter(({ payer, edge }) => payer === account || isOwn(edge))
+  const billing = new Set(bills.flatMap(({ edge }) => (edge === undefined || isOwn(edge) ? [] : edge)))
+  const found = new Map([...ofOwn, ...(await readAll([...billing]))])
   return bills.map(({ unchecked: _, ...bill }) => {
     const ofEdge = bill.edge && found.get(bill.edge)
     if (ofEdge === undefined) return { ...bill, unchecked: bill.edge ? 'no statement' : 'the edge has left' }

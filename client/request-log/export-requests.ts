@@ -7,9 +7,10 @@ import { parse, wholeNumber } from '../../base/schema.ts'
 import { type ExportedPage, requestFilter, requestLogApi } from '../../services/request-log/api.ts'
 import { outdatedEdges, readFeatures } from '../edges/edge-features.ts'
 import { renewedGrant } from '../edges/edge-logs.ts'
+import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { type ExportFormat, exportFormats } from './export-formats.ts'
-import { type EdgeLogState, noteOn, type RequestQuery } from './read-requests.ts'
+import { type EdgeLogState, hasFailed, noteOn, type RequestQuery } from './read-requests.ts'
 import { type RequestLogLine, withLog } from './site-logs.ts'
 
 export interface ExportRequest extends SiteRequest, Omit<RequestQuery, 'limit' | 'sinceMs'> {
@@ -76,7 +77,9 @@ export async function exportRequests(request: ExportRequest): Promise<ExportedRe
         explain: async () => outdatedEdges(await readFeatures([edge]))?.what,
       }),
     )
-    return { site: log.name, ...(await mergePages(sources, request)) }
+    const exported = await mergePages(sources, request)
+    await reportMissingEdges(request, exported.edges.filter(hasFailed))
+    return { site: log.name, ...exported }
   })
 }
 

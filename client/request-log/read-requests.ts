@@ -13,6 +13,7 @@ import {
   searchLimits,
 } from '../../services/request-log/api.ts'
 import { renewedGrant } from '../edges/edge-logs.ts'
+import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { knownHistory } from '../publish/version-history.ts'
@@ -98,7 +99,9 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
     const received = await Promise.all(answers)
     const beginsLate = received.some(answer => stateOf(answer).beginsAt !== undefined)
     const publishedAt = beginsLate ? await firstPublishedAt(request, name).catch(withoutFault) : undefined
-    return mergeRequests(name, received, terms.limit, publishedAt)
+    const past = mergeRequests(name, received, terms.limit, publishedAt)
+    await reportMissingEdges(request, past.edges.filter(hasFailed))
+    return past
   })
 }
 
@@ -172,6 +175,8 @@ function stateOf({ address, answer }: EdgeAnswer): EdgeLogState {
   if (summary === undefined) return { address, state: 'outdated' }
   return summary.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
 }
+
+export const hasFailed = ({ state }: EdgeLogState): boolean => state === 'failed'
 
 export function noteOn({ address, state, beginsAt, why }: EdgeLogState): string | undefined {
   if (state === 'failed') return `The requests at ${address} are missing: ${why}`

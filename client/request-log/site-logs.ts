@@ -1,9 +1,10 @@
 // Reads and follows what the code of a site prints, and the requests of its visitors, at all edges.
 
 import { delay } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { type LoggedRequest, requestLogApi } from '../../services/request-log/api.ts'
 import { type LogRequest, openEdgeLogs } from '../edges/edge-logs.ts'
+import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import { type FunctionLogLine, openFunctionLog } from '../functions/function-log.ts'
 import { openWayToEdges } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
@@ -21,7 +22,16 @@ const pauseMs = 1000
 
 /** Returns the recent output of a site's functions and services. Faults: access/denied, net/*. */
 export function readLogs(request: SiteRequest): Promise<FunctionLogLine[]> {
-  return withLog(request, log => openFunctionLog(log)())
+  return withLog(request, async log => {
+    const missing: EdgeEndpoint[] = []
+    const onMissing: LogRequest['onMissing'] = (fault, edge) => {
+      log.onMissing(fault, edge)
+      missing.push(edge)
+    }
+    const lines = await openFunctionLog({ ...log, onMissing })()
+    await reportMissingEdges(request, missing)
+    return lines
+  })
 }
 
 /** Streams the recent output, then new lines. Faults as `readLogs`. */

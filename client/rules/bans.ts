@@ -38,6 +38,7 @@ export interface LiftBansRequest extends SiteRequest {
 export function listBans(request: SiteRequest): Promise<SiteBans> {
   return withRuleEdges(request, 'logs', async edges => {
     const { answers, faults } = await edges.readBans()
+    edges.reportUnanswered(request, [...faults.keys()])
     return { ...mergeBans(answers), unanswered: [...faults.keys()] }
   })
 }

@@ -22,6 +22,7 @@ import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import { ignoresRules, type MissingFeature, outdatedEdges, refuseOutdated } from '../edges/edge-features.ts'
+import { reportIncomplete } from '../edges/incomplete-list.ts'
 import { deadFault, type EdgeReport, edgeReports, isDead, requireLive } from '../edges/status.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -138,7 +139,7 @@ export class RuleEdges implements AsyncDisposable {
       callEdge(this.#channel.encrypted(edge), ruleApi.liftBans, call),
     )
     if (faults.size === 0) return answers
-    if (!this.#areLeftOut(faults))
+    if (!this.#areLeftOut(faults.keys()))
       throw new Fault('rule/unconfirmed', `these edges may still ban the client:${faultLines(faults)}`, {
         meaning: 'The other edges have lifted their bans.',
         hint: 'Try again when these edges answer. An edge that restarts forgets its bans.',
@@ -233,7 +234,7 @@ export class RuleEdges implements AsyncDisposable {
     if (first === undefined) return confirmed
     if (confirmed.length === 0 && ![...faults.values()].some(({ code }) => code.startsWith('net/')))
       throw first
-    if (confirmed.length > 0 && this.#areLeftOut(faults)) {
+    if (confirmed.length > 0 && this.#areLeftOut(faults.keys())) {
       warn?.(`These edges are not in DNS, and get the change when they return: ${listed([...faults.keys()])}`)
       return confirmed
     }
@@ -258,10 +259,16 @@ export class RuleEdges implements AsyncDisposable {
     return change.rule ? { ...change, rule: decodeRule(change.rule) } : change
   }
 
+  /** An edge that is left out enforces nothing, and the others have every confirmed change. Fault net/unreachable. */
+  reportUnanswered(request: SiteRequest, addresses: readonly string[]): void {
+    if (addresses.length > 0 && !this.#areLeftOut(addresses))
+      reportIncomplete(request, `the answer of ${listed(addresses)} is missing`)
+  }
+
   /** An owner cannot repair or remove the dead edge of another operator. */
-  #areLeftOut(faults: ReadonlyMap<string, Fault>): boolean {
+  #areLeftOut(addresses: Iterable<string>): boolean {
     const statuses = this.#reports.map(({ status }) => status)
-    return !this.isPrivate && [...faults.keys()].every(one => isLeftOut(one, statuses))
+    return !this.isPrivate && [...addresses].every(one => isLeftOut(one, statuses))
   }
 
   #serving(): EdgeReport[] {

@@ -83,6 +83,7 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
   return withRuleEdges(request, 'logs', async (edges, name, chain) => {
     const { record, nameOf } = edges.rights
     const { changes, unanswered } = await edges.read()
+    edges.reportUnanswered(request, unanswered)
     const answering = request.network.edges.filter(({ address }) => !unanswered.includes(address))
     const inFile = await readLiveProtection(chain, answering, name, record.contenthash).catch(error => {
       if (!isFault(error)) throw error

@@ -14,8 +14,10 @@ import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { listDnsChanges } from '../domains/list-domains.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
+import { reportIncomplete } from '../edges/incomplete-list.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { ruleHistory } from '../rules/rule-changes.ts'
 import { RuleEdges } from '../rules/rule-edges.ts'
@@ -45,7 +47,12 @@ export interface History {
   readonly gaps: readonly string[]
 }
 
-export interface HistoryRequest {
+/** `isCut` is false for a gap that the caller's rights explain. */
+type Part = History & { readonly isCut?: boolean }
+
+const isOutage = ({ code }: Fault): boolean => /^(net|edge|chain)\//.test(code)
+
+export interface HistoryRequest extends Pick<SignedRequest, 'onIncomplete'> {
   /** Site, domain, member, device or key. An ambiguous name matches all of them. */
   readonly subject?: string | undefined
   readonly limit: number
@@ -78,6 +85,7 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
       ? []
       : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
   ])
+  if (parts.some(({ isCut }) => isCut)) reportIncomplete(request, 'an edge did not send its changes')
   const others = parts.flatMap(({ changes }) => changes).sort((a, b) => b.at - a.at)
   const changes = merge(onChain, others).slice(0, limit)
   return {
@@ -162,7 +170,7 @@ async function recordChanges(
   { team }: ChainHistory,
   subjects: Subjects | undefined,
   limit: number,
-): Promise<History> {
+): Promise<Part> {
   const { accounts = [], domains } = subjects ?? {}
   const isWhole = (domain: string): boolean => domains?.includes(domain) ?? true
   const claims = team.readableClaims().filter(({ name }) => isWhole(name) || accounts.length > 0)
@@ -181,15 +189,11 @@ async function recordChanges(
 }
 
 /** Asks every edge, because a new entry may not have spread yet. */
-async function activity(
-  chain: OpenChain,
-  roster: Roster,
-  { subject, limit }: HistoryRequest,
-): Promise<History> {
-  const gaps: string[] = []
+async function activity(chain: OpenChain, roster: Roster, { subject, limit }: HistoryRequest): Promise<Part> {
+  const faults: Fault[] = []
   const noteGap = (error: unknown): undefined => {
     if (!isFault(error)) throw error
-    gaps.push(`previews, SQL, deletions and commands may be missing: ${error.message}`)
+    faults.push(error)
   }
   const askAll = async () => {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
@@ -213,11 +217,12 @@ async function activity(
     by: nameOf(roster, by),
     what: printableText(what),
   }))
-  return { changes, gaps }
+  const gaps = faults.map(({ message }) => `previews, SQL, deletions and commands may be missing: ${message}`)
+  return { changes, gaps, isCut: faults.some(isOutage) }
 }
 
 /** Edges keep only the last change of each secret. */
-async function secretChanges(chain: OpenChain, roster: Roster, name: string): Promise<History> {
+async function secretChanges(chain: OpenChain, roster: Roster, name: string): Promise<Part> {
   try {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
     await using channel = await PrivateEdges.open(chain)
@@ -235,17 +240,25 @@ async function secretChanges(chain: OpenChain, roster: Roster, name: string): Pr
     return { changes, gaps: [] }
   } catch (error) {
     if (!isFault(error)) throw error
-    return { changes: [], gaps: [`the secrets of ${name} are not listed: ${error.message}`] }
+    return {
+      changes: [],
+      gaps: [`the secrets of ${name} are not listed: ${error.message}`],
+      isCut: isOutage(error),
+    }
   }
 }
 
-async function ruleChanges(chain: OpenChain, name: string): Promise<History> {
+async function ruleChanges(chain: OpenChain, name: string): Promise<Part> {
   try {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
     await using site = await RuleEdges.open({ chain, wallet, edges, name })
     return { changes: ruleHistory(name, (await site.read()).changes, site.rights.nameOf), gaps: [] }
   } catch (error) {
     if (!isFault(error)) throw error
-    return { changes: [], gaps: [`the rules of ${name} are not listed: ${error.message}`] }
+    return {
+      changes: [],
+      gaps: [`the rules of ${name} are not listed: ${error.message}`],
+      isCut: isOutage(error),
+    }
   }
 }

@@ -104,11 +104,10 @@ export async function setRole(request: RoleRequest): Promise<ChangedRole> {
   })
 }
 
-/** Lists who changed what in a private network, the newest first. Faults: input/invalid, edge/failed, chain/*. */
+/** Lists who changed what in a private network, the newest first. Faults: input/invalid, edge/failed, net/*, chain/*. */
 export async function listChanges(request: ChangesRequest): Promise<History> {
-  const { subject, limit = 30 } = request
   await using chain = await openChainOf(request, request.network.edges)
-  return await readHistory(chain, { subject, limit, hasSecrets: true })
+  return await readHistory(chain, { ...request, limit: request.limit ?? 30, hasSecrets: true })
 }
 
 export interface SitesRequest extends SignedRequest {

@@ -13,6 +13,7 @@ import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { dayOf, lastDays } from '../../services/usage/api/usage.ts'
 import { VisitorSketch } from '../../services/usage/api/visitor-sketch.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
+import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import { addressesOf } from '../network/network-profile.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
@@ -144,15 +145,25 @@ export async function readStatistics(request: TrafficRequest): Promise<SiteStati
   const names = await Promise.all(request.sites.map(labelOf))
   await using stack = new AsyncDisposableStack()
   const asked = { ...(await openWayToEdges(request, stack)), days, details, now: Date.now() }
-  if (names.length === 1) return [await siteStatistics({ ...asked, name: names[0]! })]
-  return await statisticsOfSites(asked, names)
+  const all =
+    names.length === 1
+      ? [await siteStatistics({ ...asked, name: names[0]! })]
+      : await statisticsOfSites(asked, names)
+  const missing = all.flatMap(({ missingEdges }) => missingEdges)
+  await reportMissingEdges(request, missing)
+  return all
 }
 
 /** Returns today's note on files without a lifetime. An open network is not asked, because that needs a wallet. */
 export async function readAssetNote(request: SiteRequest): Promise<string | undefined> {
   const ask = async (): Promise<string | undefined> => {
     if (!isPrivateNetwork(await addressesOf(request.network))) return undefined
-    const [found] = await readStatistics({ ...request, sites: [await siteOf(request)], days: 1 })
+    const [found] = await readStatistics({
+      ...request,
+      sites: [await siteOf(request)],
+      days: 1,
+      onIncomplete() {},
+    })
     return found!.assetNote
   }
   return ask().catch(error => void withoutFault(error))

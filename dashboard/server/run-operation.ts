@@ -63,6 +63,8 @@ function requestOf(context: ActionContext): OperationContext['request'] {
     openWallet: walletOf(context),
     onProgress: page.onProgress,
     onWarning,
+    // The pages name the missing edges beside the result.
+    onIncomplete() {},
     ask,
     confirm: cost => askForCost(cost, ask),
   }

@@ -71,6 +71,10 @@ describe('an abandoned edge', () => {
     assert.match(stderr, /get\s+the\s+change\s+when\s+they\s+return/)
     const bans = await commands.run(['rule', 'bans', 'mine', '--data', data])
     assert.ok(bans.stderr.includes(dead.address), bans.stderr)
+    assert.equal(bans.code, 0, 'an edge that is not in DNS bans nobody')
+    const stats = await commands.run(['stats', 'mine', '--json', '--data', data])
+    assert.equal(stats.code, 2, 'an edge that has just died has figures')
+    assert.deepEqual(addressesIn(JSON.parse(stats.stdout).missingEdges), [dead.address])
   })
 
   test('lapses while the others renew, and leaves profiles, commands and warnings', async () => {

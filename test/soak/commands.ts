@@ -29,8 +29,10 @@ export function judgeCommand<T>(
 ): Outcome<T> {
   if (ran === undefined) return { result: 'unknown', json: {} as T, error: 'its machine lost power' }
   const json = parsed(ran.stdout) as T & Printed
+  // The rules for lists allow the gaps that a list names.
+  const isPartial = ran.code === 2 && !json.error && /The result may be incomplete/.test(ran.stderr)
   // A server that is still fetching files makes an incomplete backup, which can be restored all the same.
-  if (ran.code === 0 || 'lost' in json) return { result: 'confirmed', json, error: '' }
+  if (ran.code === 0 || isPartial || 'lost' in json) return { result: 'confirmed', json, error: '' }
   const { code = '', message, meaning, hint } = json.error ?? {}
   const error = json.error ? `${code}: ${message} | ${meaning} | ${hint}` : ran.stdout + ran.stderr
   if (!explained.some(one => one === code)) {

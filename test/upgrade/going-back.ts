@@ -76,7 +76,11 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
     await servers.startEdge(program, first, create)
     await requireBlocked(first, pages)
     assert.equal(await statusOf(first, '/form.txt'), formStatus)
-    assert.deepEqual((await ada(program, 'rule list corp')).rules, rules)
+    const listed =
+      program === earlier
+        ? await ada(program, 'rule list corp')
+        : JSON.parse(await servers.refuses(program, 'ada', 'rule list corp', /The result may be incomplete/))
+    assert.deepEqual(listed.rules, rules)
   }
 }
 

@@ -69,10 +69,12 @@ export class Servers {
     return JSON.parse(outputOf(await this.#run(program, who, words, input), `${who}: ${words}`))
   }
 
-  async refuses(program: string, who: string, words: string, cause: RegExp): Promise<void> {
+  /** Returns the standard output. */
+  async refuses(program: string, who: string, words: string, cause: RegExp): Promise<string> {
     const { code, stdout, stderr } = await this.#run(program, who, words)
     assert.notEqual(code, 0, `${who} could run ${words}`)
     assert.match(stdout + stderr, cause)
+    return stdout
   }
 
   async invite(program: string, who: string, role: string): Promise<string> {

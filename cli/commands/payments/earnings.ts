@@ -116,7 +116,7 @@ export async function earningsClaim(options: EarningsOptions & { yes: boolean })
   else output.line()
 }
 
-/** Exits with 1 if a bill differs from its statement, otherwise with 2 if an edge did not answer. */
+/** Exits with 1 if a bill differs from its statement, otherwise with 2 if a statement or a bill may be missing. */
 export async function earningsVerify(options: AccountOptions & { json: boolean }): Promise<void> {
   const { checkBills } = await import('../../../client/payments/verify-bills.ts')
   const isWalletOptional = !(options.wallet ?? options.passphraseFile ?? options.account)

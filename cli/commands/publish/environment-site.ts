@@ -16,7 +16,7 @@ export async function findMissingRules(
   site: string,
   options: PublishingOptions,
 ): Promise<LostProtection[]> {
-  const request = await requestFor(options)
+  const request = { ...(await requestFor(options)), onIncomplete() {} }
   // A name may be free, and an API token may lack the right to list rules.
   const isProtected = async (name: string): Promise<boolean | undefined> =>
     (await listRules({ ...request, site: name }).catch(withoutFault))?.rules.some(({ rule }) =>

@@ -100,7 +100,7 @@ async function showPastRequests(request: SiteRequest, options: LogOptions): Prom
   for (const note of past.notes) printWarning(printableText(note))
 }
 
-/** Standard output has only the file. Exits with 1 if the lines of an edge could not be read. */
+/** Standard output has only the file. Exits with 1 if an edge stores no requests. */
 async function writeExport(request: SiteRequest, options: LogOptions, format: ExportFormat): Promise<void> {
   const { since, until, id, client, status, path, fullAddresses } = options
   const query = { sinceMs: since, untilMs: until, id, client, status, path, fullAddresses }
@@ -113,7 +113,7 @@ async function writeExport(request: SiteRequest, options: LogOptions, format: Ex
     `Exported ${counted(lines, 'line')}.${isComplete ? start : ' The export is incomplete.'}`,
   )
   for (const note of notes) printWarning(printableText(note))
-  if (edges.some(({ state }) => state !== 'ok')) process.exitCode = 1
+  if (edges.some(({ state }) => state === 'off' || state === 'outdated')) process.exitCode = 1
 }
 
 /** `describe` returns the end of the dimmed head of a line, and its text. */
