@@ -104,7 +104,7 @@ export async function setRole(request: RoleRequest): Promise<ChangedRole> {
   })
 }
 
-/** Lists who changed what in a private network, the newest first. Faults: input/invalid, edge/failed, net/*, chain/*. */
+/** Lists who changed what in a private network, newest first. Faults: input/invalid, edge/failed, net/*, chain/*. */
 export async function listChanges(request: ChangesRequest): Promise<History> {
   await using chain = await openChainOf(request, request.network.edges)
   return await readHistory(chain, { ...request, limit: request.limit ?? 30, hasSecrets: true })
