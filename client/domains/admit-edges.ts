@@ -22,15 +22,17 @@ import { teamOf } from './open-zone.ts'
 
 /**
  * Returns the edges of `--edges`, or those that the domain admits already. On an open network, they are among those
- * that its site trusts. Faults: input/invalid, dns/bogus, and those of `requireTrust`.
+ * that its site trusts, and `isNeeded` takes these for a domain without a list.
+ * Faults: input/invalid, dns/bogus, and those of `requireTrust`.
  */
 export async function admissionOf(
   session: DomainSession,
   typed: string | undefined,
   onWarning: (text: string) => void,
+  isNeeded = false,
 ): Promise<Admitted | undefined> {
   const isPrivate = isPrivateNetwork(await addressesOf(session.network))
-  if (isPrivate || (typed ?? session.zone.log.settings.edges) === undefined)
+  if (isPrivate || (!isNeeded && (typed ?? session.zone.log.settings.edges) === undefined))
     return listOfZone(session, typed, onWarning)
   const chain = await session.chain()
   const { claim, label = '' } = await session.claim()
@@ -41,7 +43,7 @@ export async function admissionOf(
     const named = isAll ? (await chooseEdges(chain, session.domain, { edges: typed })).join() : typed
     return listOfZone(session, named, onWarning)
   }
-  const choice = (await listOfZone(session, typed, onWarning))!
+  const choice = (await listOfZone(session, typed, onWarning)) ?? { edges: 'all' }
   const read = () => readTrust(chain, session.network.edges, label)
   let trust = await read()
   if (trust?.at === undefined) {

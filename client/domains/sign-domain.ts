@@ -71,7 +71,7 @@ export async function signZone(
     throw new Fault('input/invalid', `${session.domain} is not signed`, {
       hint: `Sign it first: inxt domain dns sign ${session.domain}`,
     })
-  const edges = await admissionOf(session, request.edges, onWarning)
+  const edges = await admissionOf(session, request.edges, onWarning, true)
   if (edges === undefined)
     throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
   const begin = await zoneOpener(session)

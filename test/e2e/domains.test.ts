@@ -169,6 +169,8 @@ describe('a custom domain', { skip }, () => {
     )
     const leadsTo = async (): Promise<string> => (await dig(`@${edge}`, '+short', 'own.lab', 'A')).trim()
     await until('the domain', 60_000, async () => (await leadsTo()) || undefined)
+    // Without --edges, the trusted edges of the site sign.
+    outputOf(await inxt('domain', 'dns', 'sign', 'own.lab'))
     const { code, stderr } = await inxt('domain', 'dns', 'sign', 'own.lab', '--edges', address)
     assert.equal(code, 0, stderr)
     assert.match(stderr, /Now admitted by key/)
