@@ -28,6 +28,7 @@ const sharing = [
   'projects',
   'placement',
   'sale',
+  'static-site-data',
   'ipfs',
 ].map(e2eFile)
 /** The longest files start first, so that no long file runs alone at the end. */

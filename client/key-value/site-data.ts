@@ -10,6 +10,7 @@ import { objectsApi, putBytesMax } from '../../services/functions/api/objects.ts
 import type { SqlValue } from '../../services/key-value/api/database-operations.ts'
 import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
 import { listedKeysMax } from '../../services/key-value/api/values.ts'
+import { requireRight } from '../access/rights.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
 import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { readBucketFolder } from '../functions/bucket-folder.ts'
@@ -18,6 +19,7 @@ import { PrivateEdges } from '../io/private-edges.ts'
 import { labelOf, requireYes, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireTrust } from '../trust/require-trust.ts'
+import { hasNoData } from './has-no-data.ts'
 import {
   type HomeEdge,
   type ListedValues,
@@ -65,14 +67,26 @@ export interface QueryRows {
   readonly changes: number
 }
 
+/** Marks an operation that adds no data, and so needs no trusted edges for a site that has none. */
+export interface Reading<T> {
+  /** Result for a site without data. Without it, the operation fails there. */
+  readonly empty?: NoInfer<T>
+}
+
 /** Faults as those of `openValueAccess`. */
 export async function withAccess<T>(
   request: DataRequest,
   use: (access: ValueAccess) => Promise<T>,
+  reading?: Reading<T>,
 ): Promise<T> {
   const { edges } = request.network
   const label = await labelOf(request.site)
   await using chain = await openChainOf(request, edges)
+  if (reading !== undefined && (await hasNoData(chain, request, label))) {
+    await requireRight(chain, (await chain.openWallet()).address, 'values', label)
+    if (reading.empty !== undefined) return reading.empty
+    throw new Fault('content/missing', `${label} is a static site, and has no stored data`)
+  }
   await requireTrust(chain, { ...request, edges: undefined }, label)
   await using channel = await PrivateEdges.open(chain)
   return await use(await openValueAccess(chain, channel, edges, label))
@@ -82,29 +96,42 @@ export async function withAccess<T>(
 export function withDatabases<T>(
   request: DataRequest,
   use: (access: DatabaseAccess) => Promise<T>,
+  reading?: Reading<T>,
 ): Promise<T> {
-  return withAccess(request, async access => use(await remoteDatabases(access, request.isPreview ?? false)))
+  return withAccess(
+    request,
+    async access => use(await remoteDatabases(access, request.isPreview ?? false)),
+    reading,
+  )
 }
 
 export function withDatabase<T>(
   request: DatabaseRequest,
   use: (database: SiteDatabase) => Promise<T>,
+  reading?: Reading<T>,
 ): Promise<T> {
-  return withDatabases(request, access => use(new SiteDatabase(access, request.database)))
+  return withDatabases(request, access => use(new SiteDatabase(access, request.database)), reading)
 }
 
+/** For operations that add no object. */
 export function withBucket<T>(
   request: Omit<ObjectRequest, 'key'>,
   use: (bucket: SiteBucket) => Promise<T>,
+  reading: Reading<T> = {},
 ): Promise<T> {
-  return withAccess(request, access => use(new SiteBucket(access, request.bucket, request.isPreview)))
+  return withAccess(
+    request,
+    access => use(new SiteBucket(access, request.bucket, request.isPreview)),
+    reading,
+  )
 }
 
 function withValues<T>(
   request: Omit<ValueRequest, 'key'>,
   use: (values: SiteValues) => Promise<T>,
+  reading?: Reading<T>,
 ): Promise<T> {
-  return withAccess(request, access => use(new SiteValues(access)))
+  return withAccess(request, access => use(new SiteValues(access)), reading)
 }
 
 function rangeOf({ prefix = '', after = '', limit = 100 }: KeyRange, limitMax: number) {
@@ -115,12 +142,12 @@ function rangeOf({ prefix = '', after = '', limit = 100 }: KeyRange, limitMax: n
 /** Lists keys of the key-value store, in their order. Faults: input/invalid, access/denied. */
 export async function listValues(request: Omit<ValueRequest, 'key'> & KeyRange): Promise<ListedValues> {
   const range = rangeOf(request, listedKeysMax)
-  return await withValues(request, values => values.list(range))
+  return await withValues(request, values => values.list(range), { empty: { keys: [] } })
 }
 
 /** Reads a value of the key-value store. Throws a Fault if the key has none. */
 export function getValue(request: ValueRequest): Promise<Uint8Array> {
-  return withValues(request, values => values.get(request.key))
+  return withValues(request, values => values.get(request.key), {})
 }
 
 /** Stores a value. Faults: bytes/too-large, access/denied. */
@@ -130,14 +157,14 @@ export function putValue(request: ValueRequest & { readonly value: Uint8Array })
 
 /** Deletes a value, if it exists. Fault access/denied. */
 export function deleteValue(request: ValueRequest): Promise<void> {
-  return withValues(request, values => values.delete(request.key))
+  return withValues(request, values => values.delete(request.key), {})
 }
 
 /** Returns the home edge of a site. With `edge`, names that one first. Faults: input/invalid, access/denied. */
 export function homeEdge(
   request: Omit<ValueRequest, 'key'> & { readonly edge?: string | undefined },
 ): Promise<HomeEdge> {
-  return withAccess(request, async access => {
+  const find = async (access: ValueAccess): Promise<HomeEdge> => {
     const isAdmitted = ({ address }: { address: string }) =>
       access.edges.some(edge => edge.address === address)
     requireFeature(await readFeatures(request.network.edges.filter(isAdmitted)), 'home-edge')
@@ -145,18 +172,19 @@ export function homeEdge(
     if (found.leaders.every(edge => edge === found.home)) return found
     const [home] = await readFeatures(request.network.edges.filter(({ address }) => address === found.home))
     return { ...found, isSilent: home !== undefined && home.status === undefined }
-  })
+  }
+  return withAccess(request, find, request.edge === undefined ? {} : undefined)
 }
 
 /** Lists the databases of a site with their sizes. Fault access/denied. */
 export function listDatabases(request: DataRequest): Promise<readonly { name: string; bytes: number }[]> {
-  return withDatabases(request, access => access.list())
+  return withDatabases(request, access => access.list(), { empty: [] })
 }
 
 /** Deletes a database if `ask` agrees. Faults: input/declined, input/invalid, access/denied. */
 export async function deleteDatabase(request: DatabaseRequest): Promise<void> {
   await requireYes(request, `Delete the database ${request.database}? It can be restored for seven days.`)
-  await withDatabase(request, database => database.delete())
+  await withDatabase(request, database => database.delete(), {})
 }
 
 /** Runs statements as one transaction, and returns the rows of the last. Faults: input/invalid, access/denied. */
@@ -167,7 +195,7 @@ export async function queryDatabase(request: DatabaseRequest & { readonly sql: s
 
 /** Returns a consistent SQL dump of a database. Faults: input/invalid, access/denied. */
 export function exportDatabase(request: DatabaseRequest): Promise<string> {
-  return withDatabase(request, database => database.export())
+  return withDatabase(request, database => database.export(), {})
 }
 
 /**
@@ -184,9 +212,7 @@ export function importDatabase(
 export function exportDatabaseFile(
   request: DatabaseRequest & { readonly file: string },
 ): Promise<{ readonly bytes: number }> {
-  return withDatabase(request, async database => ({
-    bytes: await writeSql(request.file, database.exportParts()),
-  }))
+  return withDatabase(request, async one => ({ bytes: await writeSql(request.file, one.exportParts()) }), {})
 }
 
 /** Works like `importDatabase`, for a file of any size. */
@@ -198,7 +224,8 @@ export function importDatabaseFile(
 
 /** Lists the buckets that contain an object. Fault access/denied. */
 export function listBuckets(request: DataRequest): Promise<readonly string[]> {
-  return withAccess(request, async access => (await readBuckets(access, request.isPreview)).buckets)
+  const list = async (access: ValueAccess) => (await readBuckets(access, request.isPreview)).buckets
+  return withAccess(request, list, { empty: [] })
 }
 
 async function readBuckets({ name, edges, authorize }: ValueAccess, isPreview = false) {
@@ -229,7 +256,7 @@ function withUsedBucket<T>(
 /** Lists objects of a bucket, in the order of their keys. Faults: input/invalid, access/denied. */
 export async function listObjects(request: Omit<ObjectRequest, 'key'> & KeyRange): Promise<ListedObjects> {
   const range = rangeOf(request, 1000)
-  return await withBucket(request, bucket => bucket.list(range))
+  return await withBucket(request, bucket => bucket.list(range), { empty: { objects: [] } })
 }
 
 /** Writes an object to a file. An incomplete download does not replace the file. Faults as `getObject`. */

@@ -6,7 +6,7 @@ import { fileText, sizeText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
-import { withDatabases } from '../../../client/key-value/site-data.ts'
+import { type Reading, withDatabases } from '../../../client/key-value/site-data.ts'
 import { openLocal } from '../../../client/key-value/sql/local-databases.ts'
 import {
   applyMigrations,
@@ -45,13 +45,22 @@ type Typed = string | undefined
 const siteOf = (typed: Typed, { env, preview }: Options): Promise<string> =>
   environmentLabel(typed, preview ? undefined : env)
 
-async function withAccess<T>(typed: Typed, options: Options, use: (access: DatabaseAccess) => Promise<T>) {
+async function withAccess<T>(
+  typed: Typed,
+  options: Options,
+  use: (access: DatabaseAccess) => Promise<T>,
+  reading?: Reading<T>,
+) {
   if (options.local) {
     using local = openLocal()
     return await use(local)
   }
   const site = await siteOf(typed, options)
-  return await withDatabases({ ...(await requestFor(options)), site, isPreview: options.preview }, use)
+  return await withDatabases(
+    { ...(await requestFor(options)), site, isPreview: options.preview },
+    use,
+    reading,
+  )
 }
 
 /** Returns the databases of the project that --database means, by the name of a binding or of a database. */
@@ -67,11 +76,16 @@ async function projectDatabases({ database, env }: Options): Promise<DatabaseOpt
   return [...new Map(meant.map(([, one]) => [one.name, one])).values()]
 }
 
-async function withDatabase<T>(typed: Typed, options: Options, use: (database: SiteDatabase) => Promise<T>) {
+async function withDatabase<T>(
+  typed: Typed,
+  options: Options,
+  use: (database: SiteDatabase) => Promise<T>,
+  reading?: Reading<T>,
+) {
   const own = await projectDatabases(options)
-  return withAccess(typed, options, async access =>
-    use(new SiteDatabase(access, await nameIn(access, own, options))),
-  )
+  const open = async (access: DatabaseAccess) =>
+    use(new SiteDatabase(access, await nameIn(access, own, options)))
+  return withAccess(typed, options, open, reading)
 }
 
 /** Returns the name of the one database that a command means. `own` are those of the project. */
@@ -101,7 +115,7 @@ export function chooseDatabase(names: readonly string[], named?: string): string
 }
 
 export async function dbList(typed: Typed, options: Options): Promise<void> {
-  const databases = await withAccess(typed, options, access => access.list())
+  const databases = await withAccess(typed, options, access => access.list(), { empty: [] })
   if (options.json) return printJson({ databases })
   const { line, table } = createTerminal()
   if (databases.length === 0) return line('There are no databases. The first write creates one.')
@@ -183,10 +197,11 @@ export async function dbImport(
 }
 
 export async function dbExport(file: string, typed: Typed, options: Options): Promise<void> {
-  const { database, bytes } = await withDatabase(typed, options, async one => ({
+  const write = async (one: SiteDatabase) => ({
     database: one.name,
     bytes: await writeSql(file, one.exportParts()),
-  }))
+  })
+  const { database, bytes } = await withDatabase(typed, options, write, {})
   if (options.json) printJson({ database, file, bytes })
   else createTerminal().line(`${database} is exported to ${file}, ${sizeText(bytes)}.`)
 }

@@ -19,7 +19,7 @@ export interface RestoreRequest extends RestorePointsRequest {
 
 /** Lists the restore points of the last seven days, oldest first. Fault access/denied. */
 export function listRestorePoints(request: RestorePointsRequest): Promise<readonly RestorePoint[]> {
-  return withDatabases(request, access => pointsOf(access, request))
+  return withDatabases(request, access => pointsOf(access, request), { empty: [] })
 }
 
 /**
