@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { getsShield, isRemote } from './default-shield.ts'
-import { proxySiteFiles } from './proxy-site.ts'
+import { getsShield } from './default-shield.ts'
+import { isRemote, proxySiteFiles } from './proxy-site.ts'
 
 test('a new site gets a shield, and an existing one keeps what it has', () => {
   const origin = 'https://origin.example.com'

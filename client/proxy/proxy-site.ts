@@ -26,6 +26,10 @@ export interface ProxySite {
   readonly concurrency?: number | undefined
 }
 
+/** Tunnels and applications have no address. A loopback address names another server at each edge. */
+export const isRemote = (origin: string): boolean =>
+  /^https?:\/\/(?!127\.|localhost(:|$)|\[::1\])/.test(URL.parse(origin)?.origin ?? '')
+
 /** Returns the origin as `_redirects` has it. Fault input/invalid. */
 export function requireOrigin(text: string): string {
   const url = originNameOf(text)

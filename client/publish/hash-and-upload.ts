@@ -25,7 +25,14 @@ import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
-import { type LocalVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
+import {
+  type LocalVersion,
+  openChainOf,
+  openSession,
+  type Session,
+  type SessionOptions,
+} from './publication-session.ts'
+import { readLiveRedirects } from './read-live-version.ts'
 import { localTree } from './read-local-folder.ts'
 import { requireNotReserved } from './reserved-labels.ts'
 import { copiesCheck, type StoredSite } from './store-copies.ts'
@@ -204,13 +211,17 @@ async function importFolder(request: FolderRequest, name: string): Promise<Impor
   const paths = readPathsToEncrypt(request, name)
   paths.catch(() => {})
   const steps = createSteps(request.onProgress)
-  return importSite(request.folder, request, steps, !request.publicCode, () => isTeam(request.network), paths)
+  const options = { ...request, readLiveRedirects: () => readLiveRedirects({ ...request, site: name }) }
+  return importSite(request.folder, options, steps, !request.publicCode, () => isTeam(request.network), paths)
 }
 
 /** A private network withholds protected files, and a site with a key for its readers is encrypted as a whole. */
-async function readPathsToEncrypt({ network, siteKey }: FolderRequest, name: string) {
+async function readPathsToEncrypt(request: FolderRequest, name: string) {
+  const { network, siteKey } = request
   const isNeeded = siteKey === undefined && (await addressesOf(network)).builtIn === undefined
-  return isNeeded ? readProtectedPaths(network.edges, name) : undefined
+  return isNeeded
+    ? readProtectedPaths(network.edges, name, () => openChainOf(request, network.edges))
+    : undefined
 }
 
 async function isTeam(network: Network): Promise<boolean> {

@@ -89,6 +89,7 @@ export async function importSite(
   selection: SelectionOptions &
     PrivateValueOptions &
     SiteCheckOptions &
+    Pick<SealingOptions, 'readLiveRedirects'> &
     Pick<ImportedSite, 'flaws'> & { readonly sender?: string | undefined },
   steps: Steps,
   isCodePrivate = false,
@@ -122,7 +123,7 @@ export async function importSite(
   if (counted !== '') await steps.step(`site rules are valid: ${counted}`, async () => {})
   for (const note of rules.notes) await steps.note(note)
   const hasFunctions = plain.files.has(optionsFile)
-  const sealing = { isCodePrivate, protectedPaths: await protectedPaths }
+  const sealing = { ...selection, isCodePrivate, protectedPaths: await protectedPaths }
   const { scan, sealed } = await sealPrivateFiles(plain, selection.sender, sealing)
   // Functions stay readable only at the author's request.
   if (!hasFunctions || isCodePrivate) await refuseServerCode(scan, selection.include)

@@ -8,7 +8,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
 import { type SealingOptions, sealPrivateFiles } from './seal-private-files.ts'
 
-export interface VersionFiles extends SelectionOptions {
+export interface VersionFiles extends SelectionOptions, Pick<SealingOptions, 'readLiveRedirects'> {
   /** What release 0.5.0 generated for the project: no rules for final slashes or hashed names. */
   readonly earlierGenerated?: SelectionOptions['generated'] | undefined
 }
@@ -27,6 +27,7 @@ export async function importVersion(
   const sealings = [
     ...(protectedPaths ? [true, false].map(isCodePrivate => ({ isCodePrivate, protectedPaths })) : []),
     {},
+    { readLiveRedirects: selection.readLiveRedirects },
   ]
   // Release 0.5.0 added no rules for final slashes.
   for (const files of new Set([scan, await withTrailingSlashes(scan)])) {
@@ -35,8 +36,9 @@ export async function importVersion(
     if (found === root) return { imported }
     for (const sealing of sealings) {
       const { scan: encrypted, sealed } = await sealPrivateFiles(files, undefined, sealing)
-      const again = sealed && (await hashFiles(encrypted))
-      if (again && formatCid(again.root) === root) return { imported: again, key: sealed.key }
+      const again = encrypted !== files && (await hashFiles(encrypted))
+      if (again && formatCid(again.root) === root)
+        return { imported: again, ...(sealed && { key: sealed.key }) }
     }
   }
   if (earlierGenerated !== undefined)

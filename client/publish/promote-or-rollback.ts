@@ -27,6 +27,7 @@ import { importVersion } from './import-version.ts'
 import { cidOf, contenthashOf } from './point-name.ts'
 import { confirmPreviewBuild } from './preview-build.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { readLiveRedirects } from './read-live-version.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesCheck, type StoredSite, storeCopies } from './store-copies.ts'
@@ -166,8 +167,9 @@ class StoredVersion {
     const { account, edges } = this.#session
     const paths = account.chain.addresses.builtIn
       ? undefined
-      : await readProtectedPaths(edges, this.#request.name)
-    return importVersion(folder, this.#root, this.#request, paths)
+      : await readProtectedPaths(edges, this.#request.name, account.chain)
+    const readLive = () => readLiveRedirects({ ...this.#request, site: this.#request.name })
+    return importVersion(folder, this.#root, { ...this.#request, readLiveRedirects: readLive }, paths)
   }
 
   /** A version whose key the edges of this name lack would answer with errors only. */

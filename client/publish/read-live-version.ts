@@ -1,10 +1,13 @@
 // Reads from the live version of a site at the edges.
 
+import { fileText } from '../../base/bytes.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { redirectsBytesMax } from '../../edge/sites/redirects.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { liveEdges } from '../edges/status.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { liveVersion } from './follow-source.ts'
 import { withPrivateRules } from './private-rules.ts'
@@ -23,4 +26,12 @@ export async function readLiveVersion<Result>(
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   const root = await liveVersion(network.edges, name, contenthash)
   return await read(withPrivateRules({ chain, edges, name }, blocks.get, root ? [parseCid(root)] : []), root)
+}
+
+/** Returns undefined if the live version has no such file, or cannot be read. */
+export function readLiveRedirects(request: SiteRequest): Promise<string | undefined> {
+  return readLiveVersion(request, async (get, root) => {
+    const bytes = root && (await readSiteFile(get, parseCid(root), '_redirects', redirectsBytesMax))
+    return bytes ? fileText(bytes) : undefined
+  }).catch(withoutFault)
 }

@@ -41,6 +41,7 @@ import { failurePageName, ruleFiles } from '../../edge/sites/rule-files.ts'
 import { smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { applicationFile } from '../../services/hosting/application.ts'
+import { withOriginSalt } from './origin-salt.ts'
 
 export interface PrivateFiles {
   /** Key given only to the site's edges. */
@@ -59,6 +60,8 @@ export interface SealingOptions {
   readonly isCodePrivate?: boolean
   /** Paths that the rules of the site protect. Undefined on a private network, whose edges withhold the blocks. */
   readonly protectedPaths?: readonly ProtectedPaths[] | undefined
+  /** Returns the `_redirects` of the live version. */
+  readonly readLiveRedirects?: (() => Promise<string | undefined>) | undefined
 }
 
 /** `_proxy.json` of a version that has none. */
@@ -77,7 +80,7 @@ export function staysPublic(path: string, hasPublicCode: boolean): boolean {
 export async function sealPrivateFiles(
   plain: FolderScan,
   sender?: string,
-  { isCodePrivate = true, protectedPaths }: SealingOptions = {},
+  { isCodePrivate = true, protectedPaths, readLiveRedirects }: SealingOptions = {},
 ): Promise<{ scan: FolderScan; sealed: PrivateFiles | undefined }> {
   const hasFunctions = plain.files.has(optionsFile)
   const functions = hasFunctions && isCodePrivate ? await findFunctionFiles(plain) : undefined
@@ -88,9 +91,9 @@ export async function sealPrivateFiles(
   const { hidden = [], rules = [] } = protectedPaths
     ? await findProtectedFiles(scan, protectedPaths, isLeft)
     : {}
-  if (functions === undefined && rules.length === 0) return { scan, sealed: undefined }
-  const own = await machineSecret()
-  const secret = sender === undefined ? own : createHmac('sha256', own).update(`sender ${sender}`).digest()
+  if (functions === undefined && rules.length === 0)
+    return { scan: await withOriginSalt(scan, () => secretOf(sender), readLiveRedirects), sealed: undefined }
+  const secret = await secretOf(sender)
   const added: ScannedFile[] = []
   const storedPaths = new Map<string, string>()
   const plainRules = new Map<string, Uint8Array>()
@@ -248,6 +251,11 @@ async function digestOf({ content, source }: ScannedFile): Promise<Uint8Array> {
   const hash = createHash('sha256')
   for await (const part of content === undefined ? createReadStream(source) : [content]) hash.update(part)
   return hash.digest()
+}
+
+async function secretOf(sender: string | undefined): Promise<Uint8Array> {
+  const own = await machineSecret()
+  return sender === undefined ? own : createHmac('sha256', own).update(`sender ${sender}`).digest()
 }
 
 /** If the secret is lost, the next publication has another CID and uploads its private files again. */

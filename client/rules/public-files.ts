@@ -10,38 +10,59 @@ import { formatCid, isRawCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parsePattern } from '../../edge/sites/path-pattern.ts'
-import { type ProtectedPaths, protectedFilesOf } from '../../edge/sites/protected-paths.ts'
+import {
+  type ProtectedPaths,
+  protectedFilesOf,
+  protectedPathsOfRules,
+} from '../../edge/sites/protected-paths.ts'
+import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { applicationFile } from '../../services/hosting/application.ts'
-import { ruleApi } from '../../services/rules/api.ts'
+import { isInForce, ruleApi } from '../../services/rules/api.ts'
+import { readRights } from '../access/rights.ts'
+import { signedGrant } from '../access/signed-grant.ts'
 import { edgeReports, requireLive } from '../edges/status.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
+import { whenRegistered } from '../publish/await-registration.ts'
 import { encryptedPath } from '../publish/internal-paths.ts'
 import { staysPublic } from '../publish/seal-private-files.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 
 const shownMax = 3
 const entriesMax = 1_000_000
+const grantMs = 60_000
 const timeoutMs = 5000
 /** Time for an edge that has just started to fetch the rules. */
 const awaitRules = { withinMs: 15_000, pauseMs: 500 }
 
 const isPattern = (path: string): boolean => typeof parsePattern(path) !== 'string'
 
-/** Joins the answers of all edges, so that none can make a file public. Fault net/unreachable. */
+/** Joins the answers of all edges, so that none can make a file public. Faults: net/*, edge/failed, chain/*. */
 export async function readProtectedPaths(
   edges: readonly NetworkEdge[],
   name: string,
+  chain: OpenChain | (() => Promise<OpenChain>),
 ): Promise<ProtectedPaths[]> {
-  const able = requireLive(await edgeReports({ edges })).filter(({ status }) =>
-    hasFeature(status, 'private-rules'),
-  )
+  const live = requireLive(await edgeReports({ edges }))
+  const able = live.filter(({ status }) => hasFeature(status, 'private-rules'))
+  if (able.length === 0) {
+    await using stack = new AsyncDisposableStack()
+    const opened = typeof chain === 'function' ? stack.use(await chain()) : chain
+    return await readFromRules(
+      live.map(({ edge }) => edge),
+      name,
+      opened,
+    )
+  }
   const call = { params: { name }, timeoutMs }
   const ask = async () => {
     const asked = able.map(({ edge }) => callEdge(edge, ruleApi.protectedPaths, call).catch(withoutFault))
     const answers = await Promise.all(asked)
-    if (able.length === 0 || answers.some(Boolean)) return answers
+    if (answers.some(Boolean)) return answers
     throw new Fault('net/unreachable', `no edge has said which files of ${name} are protected`, {
       hint: 'Try again in a few seconds.',
     })
@@ -51,6 +72,28 @@ export async function readProtectedPaths(
     .flatMap(answer => answer?.rules ?? [])
     .filter(({ paths, except = [] }) => [...paths, ...except].every(isPattern))
   return [...new Map(all.map(one => [JSON.stringify(one), one])).values()]
+}
+
+/** An edge without the public route shows the rules only to a wallet that may read them. */
+async function readFromRules(edges: readonly NetworkEdge[], name: string, chain: OpenChain) {
+  if ((await readRights(chain, name)).isFree) return []
+  await using channel = await PrivateEdges.open(chain)
+  const terms = { name, root: logsRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
+  const call = {
+    params: { name },
+    authorization: await signedGrant(await chain.usedWallet(), terms),
+    timeoutMs,
+  }
+  const ask = (edge: NetworkEdge) =>
+    whenRegistered(() => callEdge(channel.encrypted(edge), ruleApi.list, call))
+  const answers = await Promise.all(edges.map(edge => ask(edge).catch(withoutFault)))
+  if (!answers.some(Boolean))
+    throw new Fault('edge/failed', `no edge has said which files of ${name} are protected`, {
+      meaning: 'Files below a password could become public.',
+      hint: `Use a wallet that may run \`inxt rule list ${name}\`, or wait until an edge is upgraded.`,
+    })
+  const changes = answers.flatMap(answer => answer?.changes ?? []).filter(one => isInForce(one, Date.now()))
+  return protectedPathsOfRules(changes.map(({ rule }) => decodeRule(rule!)))
 }
 
 /** Names the first files, or returns undefined if there is none. Throws the Faults of `get`. */

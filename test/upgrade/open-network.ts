@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { writeWhole } from '../../base/io/file.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { sendCommand } from '../e2e/cache-load.ts'
 import { edgeView } from '../e2e/edge-view.ts'
@@ -30,6 +31,7 @@ export async function upgradeOpenNetwork(earlier: string, stack: AsyncDisposable
   await sendCommand(earlierUrls[0]!, 'SET', 'earlier', 'kept')
   const visitors = stack.use(new Visitors(edges, visit))
   await publisher.changeSite(earlier, 'before')
+  await requireProtectedFilesKept(publisher, place.folder, earlier)
 
   for (const [i, edge] of edges.entries()) {
     beginStage(`edge ${edge.number} is upgraded`)
@@ -47,6 +49,24 @@ export async function upgradeOpenNetwork(earlier: string, stack: AsyncDisposable
   await until('the store runs scripts', 60_000, () => sendCommand(earlierUrls[0]!, 'EVAL', 'return 1', '0'))
   await publisher.changeSite(earlier, 'all-upgraded-earlier-client')
   await visitors.requireNoFailure()
+}
+
+/** Before any edge is upgraded, a static site is published unless a stored rule protects one of its files. */
+async function requireProtectedFilesKept(
+  publisher: Publisher,
+  folder: string,
+  earlier: string,
+): Promise<void> {
+  const publish = async (text: string): Promise<void> => {
+    await writeWhole(join(folder, 'static', 'index.html'), text)
+    await publisher.command(present, 'publish static static --yes')
+  }
+  await publish('a new name')
+  await publish('a site without rules')
+  await publisher.command(earlier, 'rule add static block --path /staff/* --yes')
+  await publish('no file below the rule')
+  await writeWhole(join(folder, 'static', 'staff', 'list.txt'), 'private')
+  await assert.rejects(publish('a file below the rule'), /lacks encrypted rule files/)
 }
 
 async function addressesAt({ address, dnsPort }: NetworkEdge): Promise<string[]> {
