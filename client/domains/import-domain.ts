@@ -225,7 +225,7 @@ export async function storeImport(
     later.push(text)
     request.onWarning?.(text)
   }
-  const edges = await admissionOf(session, request.edges, warn)
+  const edges = await admissionOf(session, request.edges, warn, parent.ds.length > 0 && !request.unsigned)
   const { label } = await session.claim()
   if (sets.some(({ type, entries }) => type === 'SITE' && entries[0]!.data === label))
     await session.requireTrust(label!)

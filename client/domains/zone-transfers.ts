@@ -150,7 +150,7 @@ async function importKey(
   file: string,
   onWarning = (_text: string): void => {},
 ) {
-  const edges = await admissionOf(session, undefined, onWarning)
+  const edges = await admissionOf(session, undefined, onWarning, true)
   if (edges === undefined)
     throw new Fault('input/invalid', `${session.domain} admits no edges to the secret in ${file}`, {
       hint: `Import the key first: inxt key dns add ${session.domain} primary --tsig-file ${file} --edges LIST`,
