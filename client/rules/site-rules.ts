@@ -11,6 +11,7 @@ import { isInForce, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import type { TrustChoice } from '../trust/choose-edges.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
+import { confirmClosedIngresses } from './further-ingresses.ts'
 import {
   confirmWeakening,
   findLivePublicFiles,
@@ -158,6 +159,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     }
     const site = { chain, edges: request.network.edges, name, contenthash: edges.rights.record.contenthash }
     if (same === undefined) await requireNothingPublic(site, rule)
+    if (same === undefined) await confirmClosedIngresses(request, name, rule)
     if (rule.action === 'auth' && !request.skipTrial) {
       const page = pageOfRule(rule, host)
       const answers = await edges.testSignIn({ url: rule.url, ...page })

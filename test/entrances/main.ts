@@ -72,7 +72,7 @@ stack.defer(async () => {
   })
 })
 
-const options = 'callers: [front], entrances: { api: api }, folders: { ./uploads: volume }'
+const options = 'callers: [front, shop-api], entrances: { api: api }, folders: { ./uploads: volume }'
 const exec = (line: string) => run('ada', `app exec shop -- ${line}`)
 
 /** Runs the first command of a section, and compares its output, or its error if it fails. */
@@ -128,6 +128,16 @@ test('a volume begins with its folder, and keeps what was written', async () => 
   await follow('publishing/compose.md', 'Ingresses')
   assert.match(`${(await fetchSite(edges[0]!, `shop.${suffix}`, '/cgi-bin/who')).body}`, /^next /)
   assert.equal((await exec('cat /uploads/new /data/new')).code, 0)
+})
+
+test('a further ingress is closed until it is as protected as the main site', async () => {
+  const status = async () => (await fetchSite(edges[0]!, `shop-api.${suffix}`, '/cgi-bin/who')).status
+  await write({ 'compose.yaml': composeWith(options.replace(', shop-api', '')) })
+  const { warnings } = await json<DeployedApplication>('ada', 'app deploy compose.yaml shop')
+  assert.match(warnings.join(), /shop-api is closed while it is less protected than shop/)
+  await until('the ingress is closed', 10_000, async () => (await status()) === 502 || undefined)
+  assert.equal((await run('ada', 'rule add shop-api block --path /admin')).code, 0)
+  await until('the ingress is open', 10_000, async () => (await status()) === 200 || undefined)
 })
 
 test('an ingress never replaces another site', async () => {
