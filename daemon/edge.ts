@@ -159,7 +159,7 @@ async function startParts(
 
   naming.domainZones.beginSync()
   core.health.watchZones(() => naming.domainZones.syncStatus().isRunning)
-  await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify, lifecycle })
+  await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems)

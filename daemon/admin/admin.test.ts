@@ -46,7 +46,6 @@ test('the admin interface shows health, status, metrics and the log level', asyn
 
   lifecycle.phase = 'serving'
   lifecycle.status = () => status
-  lifecycle.seesDetails = () => true
   lifecycle.findVisitorProblem = async () => 'HTTPS fails'
   assert.deepEqual(await request('/readyz'), [200, 'serving\n'])
   assert.deepEqual(await request('/readyz?visitors'), [503, 'HTTPS fails\n'])
@@ -74,26 +73,6 @@ test('the admin interface shows health, status, metrics and the log level', asyn
   assert.deepEqual(await request('/log-level'), [200, 'debug\n'])
   assert.equal((await request('/other'))[0], 404)
   assert.equal((await request('/healthz', { method: 'POST' }))[0], 405)
-})
-
-test('a user of the machine without the local secret gets the state, but no names, paths or versions', async () => {
-  const problems = [{ kind: 'origin', what: 'secret.example is failing', hint: '', isFailing: false }]
-  const ends = { certificates: [{ name: 'secret.example', endsAt: 1 }], signatures: [] }
-  const whole = { ...status, problems, ends, content: { ...status.content, holds: ['secret-cid'] } }
-  const lifecycle: Lifecycle = { phase: 'serving', status: () => whole as unknown as EdgeStatus }
-  const handler = createAdminHandler(lifecycle, silentLog)
-  const read = async (...fields: [string, string][]): Promise<string> =>
-    new Response(
-      (await handler({ method: 'GET', target: '/status', fields } as unknown as IngressRequest))
-        .body as Uint8Array<ArrayBuffer>,
-    ).text()
-  assert.doesNotMatch(await read(), /secret/, 'while the edge starts')
-  lifecycle.seesDetails = ({ fields }) => fields.length > 0
-  assert.doesNotMatch(await read(), /secret/)
-  const { chain, counts, serving } = status
-  const state = { chain, counts, serving, problems: [{ kind: 'origin', isFailing: false }] }
-  assert.partialDeepStrictEqual(JSON.parse(await read()), state)
-  assert.deepEqual(JSON.parse(await read(['Inxt-Secret', 'right'])), whole)
 })
 
 test('requests from web pages are rejected', async () => {

@@ -6,7 +6,7 @@
 //   GET /healthz            200 while the process and its threads for HTTP and DNS answer
 //   GET /readyz             200 while the edge serves; 503 while it starts or stops, or if /healthz fails
 //   GET /readyz?visitors    also 503 if DNS lists only other edges, or its own HTTP or HTTPS fails
-//   GET /status             what /inxt/status shows; in a private network, names and paths need the local secret
+//   GET /status             what /inxt/status shows for the local secret
 //   GET /metrics            Prometheus text format
 //   GET, PUT /log-level     the level as text, such as `debug`
 //
@@ -32,7 +32,6 @@ import {
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
-import { unauthenticatedStatus } from '../../services/monitoring/public-status.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import type { Metrics } from './prometheus-metrics.ts'
 
@@ -136,16 +135,11 @@ export function createAdminHandler(
     const problem = isForVisitors ? await lifecycle.findVisitorProblem?.() : undefined
     return problem === undefined ? text(200, 'serving') : text(503, problem)
   }
-  const routes: Readonly<Record<string, Handler>> = {
+  const routes: Readonly<Record<string, (target: string) => IngressResponse | Promise<IngressResponse>>> = {
     '/healthz': async () => (await checkThreads()) ?? text(200, 'ok'),
-    '/readyz': async ({ target }) => (await checkThreads()) ?? checkReadiness(target.endsWith('?visitors')),
-    '/status': request => {
-      const status = lifecycle.status?.()
-      if (status === undefined) return text(503, lifecycle.phase)
-      if (lifecycle.seesDetails?.(request)) return json(200, status)
-      // Every user of this machine gets here. /metrics has the counters too.
-      return json(200, { ...unauthenticatedStatus(status), counts: status.counts })
-    },
+    '/readyz': async target => (await checkThreads()) ?? checkReadiness(target.endsWith('?visitors')),
+    '/status': () =>
+      lifecycle.status === undefined ? text(503, lifecycle.phase) : json(200, lifecycle.status()),
     // Loaded for the first request, since many edges have no monitoring.
     '/metrics': async () => {
       metrics ??= import('./prometheus-metrics.ts').then(({ createMetrics }) => createMetrics(lifecycle))
@@ -163,8 +157,7 @@ export function createAdminHandler(
     log.info({ level }, 'the log level was changed')
     return text(200, level)
   }
-  const handle: Handler = request => {
-    const { method, target, fields, body } = request
+  const handle: Handler = ({ method, target, fields, body }) => {
     if (isFromWebPage(fieldValue(fields, 'host'), fieldValue(fields, 'origin')))
       return text(403, 'requests from web pages are not allowed')
     const [path] = target.split('?', 1) as [string]
@@ -176,7 +169,7 @@ export function createAdminHandler(
     }
     if (!Object.hasOwn(routes, path)) return text(404, `use ${Object.keys(routes).join(', ')}`)
     if (method !== 'GET' && method !== 'HEAD') return text(405, 'use GET')
-    return routes[path]!(request)
+    return routes[path]!(target)
   }
   return async request => {
     const [path] = request.target.split('?', 1) as [string]

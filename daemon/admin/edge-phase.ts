@@ -2,15 +2,12 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import type { TargetHealth } from '../../services/health/api/health.ts'
-import type { SeesDetails } from '../../services/monitoring/status-secret.ts'
 import type { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
 
 export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
   /** Set once all parts are running. */
   status: (() => EdgeStatus) | undefined
-  /** Set once the edge listens. */
-  seesDetails?: SeesDetails
   findVisitorProblem?: () => Promise<string | undefined>
   targets?: () => readonly TargetHealth[]
   traffic?: TrafficMetrics

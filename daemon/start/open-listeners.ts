@@ -11,7 +11,6 @@ import { openStatusSecret } from '../../services/monitoring/status-secret.ts'
 import { createBlockSigner, type SignBlock } from '../../services/reputation/block-signer.ts'
 import { openVisitorKey } from '../../services/usage/io/visitor-key.ts'
 import type { Dashboard } from '../admin/admin.ts'
-import type { Lifecycle } from '../admin/edge-phase.ts'
 import { openReverseConnections } from '../content/open-reverse-connections.ts'
 import { type Dns, openDns } from '../dns/dns.ts'
 import type { EdgeGateway } from '../gateway/edge-gateway.ts'
@@ -36,7 +35,6 @@ interface Needs extends RouteNeeds {
   readonly sites: SiteServices
   readonly workers: HttpWorkers
   readonly dashboard: Dashboard | undefined
-  readonly lifecycle: Lifecycle
 }
 
 export async function openListeners(context: ServiceContext, parts: Needs): Promise<void> {
@@ -87,7 +85,6 @@ async function httpSources(
   const { domains } = naming
   const { host, services } = sites
   const hasLocalSecret = await openStatusSecret(context)
-  parts.lifecycle.seesDetails = request => !chain.builtIn || hasLocalSecret(request)
   const hashVisitor = await openVisitorKey(host)
   return {
     edge: {

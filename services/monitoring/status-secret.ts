@@ -16,7 +16,7 @@ export async function openStatusSecret({
   const secret = new LocalSecret()
   await secret.write(join(folder, edgeSecretFile)).catch(error => {
     if (!isFault(error)) throw error
-    log.warn({ what: error.message }, 'until a restart, only the log has the details of problems')
+    log.warn({ what: error.message }, 'until a restart, only the admin interface shows the full status')
   })
   return ({ fields }) => secret.isIn(fieldValue(fields, secretField))
 }

@@ -84,8 +84,7 @@ export class Host {
 
   /** Also has the stored versions, which an unauthenticated client does not see. */
   async ownStatus(): Promise<EdgeStatus> {
-    const secret = '-H "Inxt-Secret: $(cat /var/lib/inxt/local-secret)"'
-    return JSON.parse((await this.run(`curl -sm 10 ${secret} http://127.0.0.1:9480/status`)).stdout)
+    return JSON.parse((await this.run('curl -sm 10 http://127.0.0.1:9480/status')).stdout)
   }
 
   async untilReady(): Promise<void> {

@@ -153,9 +153,7 @@ export class Lab {
 
   async admin(machine: number, path: '/metrics' | '/status'): Promise<string> {
     const url = `http://127.0.0.1:${adminPort}${path}`
-    const secret = await readFile(join(this.member(machine).folder, 'local-secret'), 'utf8')
-    const field = `Inxt-Secret: ${secret.trim()}`
-    return (await this.#run(['curl', '-s', '--noproxy', '*', '-H', field, url], machine)).text
+    return (await this.#run(['curl', '-s', '--noproxy', '*', url], machine)).text
   }
 
   doctor(machine: number): Promise<Outcome> {
