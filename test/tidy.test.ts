@@ -51,6 +51,7 @@ const mayImport: Record<string, readonly string[]> = {
     'edge/cache/purge-request.ts',
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',
+    'edge/rules/protection-level.ts',
     'edge/rules/query-matcher.ts',
     'edge/rules/rule-mistake.ts',
     'edge/rules/site-rule.ts',
