@@ -12,8 +12,6 @@ import type { Field, Handler, IngressRequest, Source, Tunnel } from './semantics
 interface ServedVersion {
   readonly root: string
   readonly sequence: number
-  /** The root that the name points to, if this edge cannot fetch it and serves an earlier version. */
-  readonly unreachable?: string
 }
 
 export interface Sites {
@@ -30,7 +28,7 @@ export interface Sites {
   /** Whether the operator refuses this path of a site. `segments` are decoded. */
   refusesPath?(label: string, root: string, segments: readonly string[]): boolean
   refusesHost?(label: string, host: string, segments: readonly string[]): boolean
-  /** Returns a promise for a moment after a publication, until it is known which version this edge can serve. */
+  /** Returns a promise for a moment after a publication, while this edge fetches the root of the new version. */
   pending?(label: string): Promise<void> | undefined
   /** The preview or kept version that the first label of a host names (sites/version-hosts.ts). */
   findVersion?(hostLabel: string): Site | undefined | Promise<Site | undefined>

@@ -136,7 +136,7 @@ async function readIndexStart(root: CID, get: GetBlock): Promise<Uint8Array | un
 
 /**
  * Whether an encrypted version replaces a readable one, or undefined if no edge tells. The name is then cleared first:
- * an edge that cannot fetch the new version cannot see that it is encrypted, and would go on serving the readable one.
+ * an edge of the previous release that cannot fetch the new version would go on serving the readable one.
  */
 export async function becomesEncrypted(
   chain: OpenChain,

@@ -28,8 +28,8 @@ export type ReplicationOptions = UnreferencedOptions & {
   readonly store: Pick<BlockStore, 'pin' | 'unpin' | 'usage'>
   /** Named roots that this edge is responsible for. */
   readonly assigned: Roots & Iterable<string>
-  /** Returns the roots that stay without a name, such as earlier versions that are served in place of newer ones. */
-  readonly fallbacks?: () => Roots
+  /** Returns the roots that stay without a name. */
+  readonly dormantRoots?: () => Roots | undefined
   /** Denied roots are never stored. Partial roots are stored without their denied blocks. */
   readonly denied?: { hasRoot(root: string): boolean; partialRoots(): Roots }
   /** Announces to other edges that `root` is complete here, or being fetched. */
@@ -123,10 +123,10 @@ export function createReplicationController(options: ReplicationOptions): Replic
     running.set(root, done)
   }
 
-  let fallbacks: Roots | undefined
+  let dormant: Roots | undefined
   const hasReason = (root: string): boolean =>
     !denied?.hasRoot(root) &&
-    ([uploaded, unreferenced, assigned, fallbacks].some(roots => roots?.has(root)) ||
+    ([uploaded, unreferenced, assigned, dormant].some(roots => roots?.has(root)) ||
       (cached.has(root) && named.has(root)))
   const isToStay = (root: string): boolean =>
     !denied?.hasRoot(root) && named.has(root) && pinnedSites.wasComplete(parseCid(root))
@@ -165,7 +165,7 @@ export function createReplicationController(options: ReplicationOptions): Replic
       uploads.expire(now)
       unreferenced.update(now, isSure)
       cached.update()
-      fallbacks = options.fallbacks?.()
+      dormant = options.dormantRoots?.()
       const unneeded = pinnedSites
         .roots()
         .pinned.map(formatCid)

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { Fault } from '../../base/fault.ts'
-import { decisionMs, type NamedVersion, ServedVersions, type VersionHistory } from './served-versions.ts'
+import {
+  attemptMs,
+  decisionMs,
+  type NamedVersion,
+  ServedVersions,
+  type VersionHistory,
+} from './served-versions.ts'
 
 /** An edge that stores the version `v1` of `site`. Its timers run only when `pass` is called. */
 class Edge {
@@ -37,6 +44,7 @@ class Edge {
   }
 
   async pass(ms: number): Promise<void> {
+    await setImmediate()
     for (const timer of [...this.timers].filter(timer => timer.ms <= ms)) {
       this.timers.delete(timer)
       await timer.action()
@@ -55,50 +63,61 @@ class Edge {
 }
 
 describe('the version that an edge serves', () => {
-  test('an edge that reaches a provider never serves the earlier version', async () => {
+  test('an edge that reaches a provider serves the new version, and stays in DNS', async () => {
     const edge = new Edge()
     edge.providers = 'answer'
     edge.change('v2', 2)
     assert.equal(await edge.served(), 'v2')
-  })
-
-  test('without a provider it is the stored one, which stays pinned, until a provider answers', async () => {
-    const edge = new Edge()
-    edge.change('v2', 2)
-    edge.change('v3', 3)
-    await edge.served()
-    assert.deepEqual(edge.versions.find('site'), { root: 'v1', sequence: 1, unreachable: 'v3' })
-    assert.deepEqual([...edge.versions.fallbacks()], ['v1'])
-    edge.providers = 'answer'
-    await edge.pass(1000)
-    assert.equal(await edge.served(), 'v3')
-    assert.equal(edge.versions.fallbacks().size, 0)
-  })
-
-  test('requests wait for a silent provider for a limited time', async () => {
-    const edge = new Edge()
-    edge.providers = 'hang'
-    edge.change('v2', 2)
-    const served = edge.served()
     await edge.pass(decisionMs)
-    assert.equal(await served, 'v1')
+    assert.deepEqual(edge.versions.unreachableSites(), [])
   })
 
-  test('a block that goes missing later has the same effect', async () => {
+  test('requests wait through a failed attempt, and the edge stays in DNS', async () => {
+    const edge = new Edge()
+    edge.change('v2', 2)
+    await edge.pass(attemptMs)
+    assert.notEqual(edge.versions.pending('site'), undefined)
+    assert.deepEqual(edge.versions.unreachableSites(), [])
+    edge.providers = 'answer'
+    await edge.pass(attemptMs)
+    assert.equal(edge.versions.pending('site'), undefined)
+    await edge.pass(decisionMs)
+    assert.deepEqual(edge.versions.unreachableSites(), [])
+  })
+
+  for (const providers of ['fail', 'hang'] as const)
+    test(`it is never the earlier one if providers ${providers}: the edge withdraws until one answers`, async () => {
+      const edge = new Edge()
+      edge.providers = providers
+      edge.change('v2', 2)
+      edge.change('v3', 3)
+      const served = edge.served()
+      await edge.pass(decisionMs)
+      assert.equal(await served, 'v3')
+      assert.deepEqual(edge.versions.unreachableSites(), ['site'])
+      edge.providers = 'answer'
+      await edge.pass(1000)
+      assert.deepEqual(edge.versions.unreachableSites(), [])
+    })
+
+  test('a block that goes missing later has the same effect, until the version is stored', async () => {
     const edge = new Edge()
     edge.providers = 'answer'
     edge.change('v2', 2)
     await edge.served()
     edge.versions.blockMissing('v2', 'block')
-    assert.equal(await edge.served(), 'v1')
+    assert.deepEqual([await edge.served(), edge.versions.unreachableSites()], ['v2', ['site']])
+    edge.stored.add('v2')
+    assert.deepEqual(edge.versions.unreachableSites(), [])
   })
 
-  test('the earlier version is known after a restart', async () => {
+  test('an edge that has missed a publication while it was stopped finds out at its start', async () => {
     const edge = new Edge()
     const saved = edge.versions.save()
     edge.name = { root: 'v2', sequence: 2, owner: 'ann' }
     edge.versions = edge.start(saved)
-    assert.equal(await edge.served(), 'v1')
+    await edge.pass(decisionMs)
+    assert.deepEqual([await edge.served(), edge.versions.unreachableSites()], ['v2', ['site']])
   })
 
   const withdrawn: Record<string, Parameters<Edge['change']>[]> = {
@@ -114,21 +133,21 @@ describe('the version that an edge serves', () => {
     'a reorganisation': [['v2', 0]],
   }
   for (const [what, changes] of Object.entries(withdrawn))
-    test(`a version does not return after ${what}, and the edge withdraws`, async () => {
+    test(`earlier versions are forgotten after ${what}, and the edge withdraws`, async () => {
       const edge = new Edge()
       for (const change of changes) edge.change(...change)
+      assert.deepEqual(edge.versions.earlierRoots('site'), [])
       edge.versions.blockMissing('v2', 'v2')
       assert.equal(await edge.served(), 'v2')
-      assert.deepEqual(edge.versions.unreachableSites(), [{ label: 'site', isStale: false }])
+      assert.deepEqual(edge.versions.unreachableSites(), ['site'])
     })
 
-  test('a version does not return after a rollback from it', async () => {
+  test('a version is forgotten after a rollback from it', async () => {
     const edge = new Edge()
     edge.stored.add('v2')
     edge.change('v2', 2)
-    edge.stored.delete('v1')
+    assert.deepEqual(edge.versions.earlierRoots('site'), ['v1'])
     edge.change('v1', 3)
-    edge.versions.blockMissing('v1', 'v1')
-    assert.equal(await edge.served(), 'v1')
+    assert.deepEqual([await edge.served(), edge.versions.earlierRoots('site')], ['v1', []])
   })
 })

@@ -1,11 +1,8 @@
-// Chooses the version of a site that this edge serves: the one that the name points to or, while no provider delivers
-// that version, the newest earlier one that is stored here.
+// Follows the version that each name points to, and finds those that no provider delivers.
 //
-// When a name changes, the root block of the new version is fetched at once, and requests wait for the result. An edge
-// that reaches a provider therefore never serves the earlier version. An earlier version is a candidate only while this
-// edge has seen every change of the name since, and each was a new version by the same owner. So a version does not
-// return after an unpublish, a transfer, an expiry, a rollback or a reorganisation of the chain. `inxt publish` clears
-// the name before it replaces a plain version by an encrypted one, which ends the candidates in the same way.
+// No earlier version is served in its place: an edge that lacks a version cannot know what it fixes, protects or
+// removes. When the name of a stored site changes, the root block of the new version is fetched at once, so that an
+// edge that cannot get it withdraws from the site before visitors ask.
 
 import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
@@ -21,13 +18,8 @@ export interface NamedVersion extends Version {
   readonly owner: string
 }
 
-export interface ServedVersion extends Version {
-  /** The root that the name points to, if an earlier version is served in its place. */
-  readonly unreachable?: string
-}
-
 export interface VersionHistory extends NamedVersion {
-  /** The candidates, newest first. */
+  /** The versions that the present owner published in a row before this one, newest first. */
   readonly earlier: readonly Version[]
   /** Whether a former owner published the present root. */
   readonly isInherited: boolean
@@ -48,13 +40,15 @@ export interface ServedVersionsOptions {
 
 /** A provider on another continent delivers a block in a tenth of this time. */
 export const decisionMs = 3000
+/** Pause between attempts while requests wait. */
+export const attemptMs = 500
 const sitesMax = 20_000
 /** Number of earlier versions remembered to detect a rollback. */
 const earlierMax = 8
 const unreachableMax = 256
 const retryMs = 1000
-/** Maximum retry delay: `stale` while visitors get an earlier version, otherwise `other`. */
-const retryMsMax = { stale: 4000, other: 30_000 }
+/** Maximum retry delay: `stored` for a site that this edge stores in an earlier version, otherwise `other`. */
+const retryMsMax = { stored: 4000, other: 30_000 }
 
 export class ServedVersions {
   readonly #options: ServedVersionsOptions
@@ -78,25 +72,21 @@ export class ServedVersions {
     const history = this.#follow(label)
     if (history === undefined || this.#options.isStored(history.root)) return
     if (this.#unreachable.has(history.root)) this.#unreachable.get(history.root)!.add(label)
-    else if (this.#fallbackOf(label) !== undefined) this.#decide(label, history.root)
+    else if (this.#storesEarlier(label)) this.#decide(label, history.root)
   }
 
-  /** Returns a promise if `find` must not be called yet. It resolves within `decisionMs`. */
+  /** Returns a promise while requests wait for the root block of a new version. It resolves within `decisionMs`. */
   pending(label: string): Promise<void> | undefined {
     return this.#decisions.get(label)
   }
 
-  /** Returns the labels for which `pending` returns a promise. */
-  undecidedSites(): string[] {
-    return [...this.#decisions.keys()]
+  find(label: string): Version | undefined {
+    const history = this.#follow(label)
+    return history && { root: history.root, sequence: history.sequence }
   }
 
-  find(label: string): ServedVersion | undefined {
-    const history = this.#follow(label)
-    if (history === undefined) return undefined
-    const { root, sequence } = history
-    const fallback = this.#isUnreachable(root) ? this.#fallbackOf(label) : undefined
-    return fallback === undefined ? { root, sequence } : { ...fallback, unreachable: root }
+  isUnreachable(root: string): boolean {
+    return this.#unreachable.has(root) && !this.#options.isStored(root)
   }
 
   /** Reports that no provider delivered a block of `root`. The block is requested until one does. */
@@ -111,19 +101,11 @@ export class ServedVersions {
     return [...this.#histories.entries()].filter(([, { root }]) => wanted.has(root)).map(([label]) => label)
   }
 
-  /** Returns the sites whose version cannot be fetched, and whether an earlier one is served instead. */
-  unreachableSites(): { readonly label: string; readonly isStale: boolean }[] {
+  /** Returns the labels of the sites whose version cannot be fetched. */
+  unreachableSites(): string[] {
     return [...this.#unreachable].flatMap(([root, labels]) =>
-      [...labels]
-        .filter(label => this.#histories.peek(label)?.root === root && this.#isUnreachable(root))
-        .map(label => ({ label, isStale: this.#fallbackOf(label) !== undefined })),
+      [...labels].filter(label => this.#histories.peek(label)?.root === root && this.isUnreachable(root)),
     )
-  }
-
-  /** Returns the earlier versions that are served now or may be in a moment. They must stay in the store. */
-  fallbacks(): Set<string> {
-    const labels = [...this.#decisions.keys(), ...this.unreachableSites().map(({ label }) => label)]
-    return new Set(labels.flatMap(label => this.#fallbackOf(label)?.root ?? []))
   }
 
   earlierRoots(label: string): string[] {
@@ -152,17 +134,13 @@ export class ServedVersions {
     if (before?.sequence === now.sequence && before.root === now.root && before.owner === now.owner)
       return before
     const isInherited = before?.root === now.root && (before.isInherited || before.owner !== now.owner)
-    const history = { ...now, earlier: candidates(before, now), isInherited }
+    const history = { ...now, earlier: earlierVersions(before, now), isInherited }
     this.#histories.set(label, history)
     return history
   }
 
-  #fallbackOf(label: string): Version | undefined {
-    return this.#histories.peek(label)?.earlier.find(({ root }) => this.#options.isStored(root))
-  }
-
-  #isUnreachable(root: string): boolean {
-    return this.#unreachable.has(root) && !this.#options.isStored(root)
+  #storesEarlier(label: string): boolean {
+    return this.earlierRoots(label).some(root => this.#options.isStored(root))
   }
 
   #decide(label: string, root: string): void {
@@ -176,12 +154,15 @@ export class ServedVersions {
       this.blockMissing(root, root)
       end()
     })
-    void this.#arrives(root, root).then(hasArrived => {
-      cancel()
-      if (hasArrived) this.#markReachable(root)
-      else this.blockMissing(root, root)
-      end()
-    })
+    const attempt = async (): Promise<void> => {
+      if (await this.#arrives(root, root)) {
+        cancel()
+        this.#markReachable(root)
+        end()
+      } else if (!this.#isClosed && this.#decisions.get(label) === promise)
+        this.#options.clock.after(attemptMs, attempt)
+    }
+    void attempt()
   }
 
   #retry(root: string, cid: string, pauseMs: number): void {
@@ -191,8 +172,8 @@ export class ServedVersions {
       const current = [...labels!].filter(label => this.#follow(label)?.root === root)
       if (current.length === 0 || (await this.#arrives(root, cid))) return this.#markReachable(root)
       if (this.#unreachable.get(root) !== labels) return
-      const isStale = current.some(label => this.#fallbackOf(label) !== undefined)
-      this.#retry(root, cid, Math.min(2 * pauseMs, isStale ? retryMsMax.stale : retryMsMax.other))
+      const isStored = current.some(label => this.#storesEarlier(label))
+      this.#retry(root, cid, Math.min(2 * pauseMs, isStored ? retryMsMax.stored : retryMsMax.other))
     })
   }
 
@@ -221,7 +202,7 @@ export class ServedVersions {
   }
 }
 
-function candidates(before: VersionHistory | undefined, now: NamedVersion): readonly Version[] {
+function earlierVersions(before: VersionHistory | undefined, now: NamedVersion): readonly Version[] {
   if (before?.owner !== now.owner || before.isInherited || now.sequence !== before.sequence + 1) return []
   const versions = [{ root: before.root, sequence: before.sequence }, ...before.earlier]
   // A name that returns to a version withdraws all that came after it.

@@ -387,17 +387,14 @@ function deleteUnreferenced(
 function startReplication(
   context: StorageContext,
   network: Network,
-  parts: Pick<ContentPart, 'store' | 'pinnedSites' | 'denied' | 'versions'> & { assigned: Assigned },
+  parts: Pick<ContentPart, 'store' | 'pinnedSites' | 'denied'> & { assigned: Assigned },
   holders: ReferenceHolders | undefined,
 ): ReplicationController {
   const { settings, folder, meter, stack } = context
   const replication = createReplicationController({
     ...parts,
     named: network.named,
-    fallbacks() {
-      const [served, dormant] = [parts.versions.fallbacks(), holders?.dormantRoots()]
-      return { has: root => served.has(root) || dormant?.has(root) === true }
-    },
+    dormantRoots: () => holders?.dormantRoots(),
     ...createAnnouncer(context, network),
     uploadTtlMs: settings['content.uploadTtlMs'],
     unreferencedTtlMs: settings['content.unreferencedTtlMs'],

@@ -17,7 +17,7 @@ const padding = '0'.repeat(probePaddingBytes)
 export function probeRoute(
   sites: Pick<Sites, 'find'>,
   content: Pick<Content, 'resolve'>,
-  { pinnedSites }: Pick<ContentPart, 'pinnedSites'>,
+  { pinnedSites, versions }: Pick<ContentPart, 'pinnedSites' | 'versions'>,
 ): Routes {
   const isReadable = async (root: string): Promise<boolean> => {
     const signal = AbortSignal.timeout(readMs)
@@ -33,8 +33,8 @@ export function probeRoute(
   const stateOf = async (label: string | undefined) => {
     const site = label === undefined ? 'unknown' : sites.find(label)
     if (typeof site === 'string') return { state: site, sequence: 0 }
-    const { root, sequence = 0, unreachable } = site
-    if (unreachable !== undefined) return { state: 'stale', sequence }
+    const { root, sequence = 0 } = site
+    if (versions.isUnreachable(root)) return { state: 'stale', sequence }
     return { state: (await isReadable(root)) ? 'served' : 'unreadable', sequence }
   }
   return serve(edgeApi.probe, async ({ query }) => ({

@@ -9,7 +9,7 @@ import type { Network } from '../../services/live-network.ts'
 import type { CopyStore } from '../../services/partners/copy-store.ts'
 
 export function storeForCopies({ named }: Network, content: ContentPart): CopyStore {
-  const { store, blocks, pinnedSites, replication, denied, versions } = content
+  const { store, blocks, pinnedSites, replication, denied } = content
   return {
     blocksOf: root => cid => blocks.get(cid, { root }),
     async sizeIn(cid, roots) {
@@ -23,7 +23,7 @@ export function storeForCopies({ named }: Network, content: ContentPart): CopySt
     isLost: root => content.isResponsible(root) && !pinnedSites.isComplete(parseCid(root)),
     async erase(root) {
       // An owner can name any version of the host that was ever public.
-      if (!named.has(root) && !versions.fallbacks().has(root)) await erase(content, denied, parseCid(root))
+      if (!named.has(root)) await erase(content, denied, parseCid(root))
     },
     pinnedShare() {
       const { pinnedBytes, bytesMax } = store.usage()

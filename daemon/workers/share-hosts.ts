@@ -45,8 +45,6 @@ export class SharedHosts implements Disposable {
   readonly #epoch = createEpoch()
   readonly #names = new NameFilter()
   readonly #records = new Map<string, SiteRecord>()
-  /** Sites that still serve an earlier version. Polled, because no event says that a version is complete. */
-  readonly #stale = new Set<string>()
   #domains: ReadonlyMap<string, DomainSites>
   #facts: NetworkFacts
   #edgeAddresses: readonly string[]
@@ -128,7 +126,6 @@ export class SharedHosts implements Disposable {
     if (this.#records.size > (this.#sources.sitesMax ?? sitesMaxDefault)) {
       const oldest = this.#records.keys().next().value!
       this.#records.delete(oldest)
-      this.#stale.delete(oldest)
       // From now on its changes are not published, so no thread may go on using it.
       this.#publish({ sites: [...sites, [oldest, undefined]] })
     } else for (const link of this.#group.links) link.send(hostsChanged, { sites, epoch: this.#epoch[0]! })
@@ -149,8 +146,6 @@ export class SharedHosts implements Disposable {
       rules: sites.rulesOf?.(label),
       ...termOf(label),
     }
-    if (version?.unreachable === undefined) this.#stale.delete(label)
-    else this.#stale.add(label)
     this.#records.set(label, record)
     return record
   }
@@ -172,7 +167,7 @@ export class SharedHosts implements Disposable {
       if (value === undefined) this.#cursor = this.#records.keys()
       else labels.push(value)
     }
-    this.refresh([...labels, ...this.#stale])
+    this.refresh(labels)
     this.#uncheckedCount = Math.max(0, this.#uncheckedCount - count)
     const { pauseMs } = this.#uncheckedCount > 0 ? sweep : patrol
     this.#cancelStep = this.#sources.clock.after(alignedMs(pauseMs), () => this.#step())

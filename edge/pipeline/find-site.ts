@@ -3,7 +3,6 @@
 // The look-up is synchronous, in a snapshot of the registry: scanners ask for many unknown names, which must not cause
 // network traffic. It waits only just after a publication, until the edge knows whether it can fetch the new version.
 
-import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { Fault } from '../../base/fault.ts'
 import { unpaidText } from '../../base/text/unpaid-text.ts'
 import type { Sites } from '../dependencies.ts'
@@ -31,12 +30,11 @@ export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep
     if (found === 'unpaid') return notPaid(host, label, sites.unpaidCause?.(label))
     if (found === 'denied')
       return faultPage(new Fault('content/denied', `${host} is on the deny list of this edge`))
-    const { root, sequence, unreachable } = found
+    const { root, sequence } = found
     const { segments } = required(context, 'target')
     if (sites.refusesPath?.(label, root, segments) || sites.refusesHost?.(label, host, segments))
       return faultPage(new Fault('content/denied', `/${segments.join('/')} is on the deny list of this edge`))
-    const answer = next({ ...context, site: { label, root, sequence } })
-    return unreachable === undefined ? answer : andThen(answer, response => markStale(response, unreachable))
+    return next({ ...context, site: { label, root, sequence } })
   }
   return step
 }
@@ -49,11 +47,6 @@ export function allowedFiles(sites: Sites, versions: SiteVersions): ResolveFile 
       throw new Fault('content/denied', `/${path} is on the deny list of this edge`)
     return versions.resolve(context.rules?.filesRoot ?? site.root, path, context.request)
   }
-}
-
-/** The representation is left out, because it lacks the field. */
-function markStale({ representation: _, ...response }: IngressResponse, root: string): IngressResponse {
-  return { ...response, fields: [...response.fields, ['X-Inxt-Stale', root]] }
 }
 
 function misdirected(host: string): IngressResponse {

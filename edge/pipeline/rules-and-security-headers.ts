@@ -7,6 +7,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Content } from '../dependencies.ts'
+import { errorPage } from '../error-page.ts'
 import { type IngressStep, type RequestContext, requestedAddress, required } from '../request-context.ts'
 import {
   type Answer,
@@ -16,7 +17,7 @@ import {
   withFields,
 } from '../semantics/message.ts'
 import { withoutEmptySegments } from '../semantics/request-target.ts'
-import type { RuleCache, SiteRules } from '../sites/rule-files.ts'
+import { encryptedRules, type RuleCache, type SiteRules } from '../sites/rule-files.ts'
 
 export const securityFields: readonly Field[] = [
   ['X-Content-Type-Options', 'nosniff'],
@@ -54,6 +55,7 @@ export function rulesAndSecurityHeaders(
     // A host that names only a CID opens no encrypted file.
     const name = sequence === 0 && isByHash(required(received, 'authority').host) ? undefined : label
     const onward = (rules: SiteRules): Answer => {
+      if (name === undefined && rules === encryptedRules) return notPublic()
       const context = { ...received, target, rules }
       return andThen(next(context), response => withSecurityFields(context, response))
     }
@@ -66,4 +68,14 @@ export function rulesAndSecurityHeaders(
     content.resolve(root, path.join('/'), signal).catch(() => {})
     return Promise.resolve(ruleCache.load(root, signal, name)).then(onward)
   }
+}
+
+function notPublic(): IngressResponse {
+  return errorPage({
+    status: 404,
+    title: 'This version is not served by its CID',
+    what: 'It has encrypted rules or files.',
+    meaning: 'Edges serve such a version only under the name of its site.',
+    hint: 'Open the site by its name.',
+  })
 }

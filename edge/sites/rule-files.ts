@@ -109,7 +109,8 @@ const sitesMax = 10_000
 /** The result differs for each owner of the name, so that a buyer gets nothing from a cache. */
 export type ProtectedRootOf = (label: string, root: string) => string
 
-const encryptedRules: SiteRules = {
+/** The rules of a version whose rule files stay encrypted, because no name or key opens them. */
+export const encryptedRules: SiteRules = {
   ...noRules,
   proxy: ProxySettings.closed('it is encrypted, and applies only under the name of its site'),
 }

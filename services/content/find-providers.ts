@@ -80,7 +80,7 @@ export function createProviders(
 }
 
 /** Returns the registered edges that store all of a root, according to two of the outsiders. */
-export async function holdersOutside(network: Network, cid: string): Promise<LiveEdge[]> {
+async function holdersOutside(network: Network, cid: string): Promise<LiveEdge[]> {
   const ask = (edge: LiveEdge) =>
     callEdge(edge, edgeApi.holders, { params: { cid }, timeoutMs: 1000 }).catch(withoutFault)
   const answers = await Promise.all(network.outsiders.answering().slice(0, 2).map(ask))

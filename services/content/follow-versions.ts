@@ -1,4 +1,4 @@
-// Connects the choice of versions (content/replication/served-versions.ts) to the registry, the blocks and its file.
+// Connects the versions of sites (content/replication/served-versions.ts) to the registry, the blocks and its file.
 
 import { join } from 'node:path'
 import * as v from 'valibot'

@@ -50,7 +50,7 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the edges have the same chain again',
   },
   stale: {
-    effect: 'this edge serves an earlier version if it has one, and otherwise cannot serve the site',
+    effect: 'this edge cannot serve the files that it lacks, and leaves DNS for the site',
     hint: 'Check that this machine can open connections to other edges. If none has the files, publish them again.',
     end: 'the current versions of all sites can be fetched again',
     isWarning: true,

@@ -30,6 +30,8 @@ export function receiptRoute(
         hint: 'Check the name. If it was published just now, try again.',
       })
     const { root, sequence } = version
+    if (versions.isUnreachable(root))
+      throw new Fault('content/missing', `this edge cannot fetch the live version of ${label}`)
     const facts = {
       chainId,
       host: `${label}.${settings['edge.suffix']}`,

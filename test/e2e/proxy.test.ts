@@ -324,7 +324,7 @@ describe('a site that is nothing but its origin', () => {
     // A host that names only the CID has no key.
     const { address, httpPort: port } = edges[0]!
     const byCid = { address, port, host: `${published.root}.ipfs.inxt`, path: '/staff/salaries.csv' }
-    assert.equal((await loadPage(byCid)).status, 503)
+    assert.equal((await loadPage(byCid)).status, 404)
 
     const laptop = { XDG_CACHE_HOME: join(shared.folder, 'other-laptop') }
     const read = await commands.run(['proxy', 'office', '--json', '--data', shared.data], laptop)

@@ -223,7 +223,7 @@ function sitesInTurn({ follower: { registry }, rootOf }: Network): () => string 
 function expectedSequence({ network, content }: Parts, peer: PeerId, label: string): number | undefined {
   if ([peer, network.overlay.peer].some(edge => network.withdrawals.hasLeft(edge, label))) return undefined
   const version = content.versions.find(label)
-  return version?.unreachable === undefined ? version?.sequence : undefined
+  return version === undefined || content.versions.isUnreachable(version.root) ? undefined : version.sequence
 }
 
 function setProblems(

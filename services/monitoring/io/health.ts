@@ -31,7 +31,6 @@ import type { Network } from '../../live-network.ts'
 import { endpointProblem, leavesDns, stalledProblem } from '../../names/standing-text.ts'
 import { monitoringApi, withdrawnMax } from '../api.ts'
 import { Ipv6Presence } from '../ipv6-presence.ts'
-import { OutdatedSites } from '../outdated-sites.ts'
 import { compareClocks } from './compare-clocks.ts'
 
 const turnMs = 1000
@@ -40,7 +39,6 @@ const announceMs = 3000
 /** While the clock is wrong or in doubt, a vote is repeated after this time. */
 const voteMs = 2000
 const backupMs = 5000
-const outdatedMs = 3000
 const timeoutMs = 3000
 const sitesNamedMax = 5
 
@@ -71,7 +69,6 @@ export class Health {
   readonly #settings: EdgeContext['settings']
   readonly #parts: Parts
   readonly #ipv6: Ipv6Presence
-  readonly #outdated: OutdatedSites
   readonly #schedule = new ReadSchedule()
   #votedJumpCount = realClockHistory.jumpCount()
   /** The problem `clock` covers the jump that begins it and the one that ends it. */
@@ -94,7 +91,6 @@ export class Health {
     this.#settings = settings
     this.#parts = parts
     this.#ipv6 = new Ipv6Presence(settings)
-    this.#outdated = new OutdatedSites(parts.network, parts.content.versions)
     this.#published = this.#withdrawal()
   }
 
@@ -109,7 +105,6 @@ export class Health {
     for (const task of [() => health.#checkSelf(), () => health.#checkClock(), () => health.#readOthers()])
       context.stack.defer(startInterval(turnMs, task, onError))
     context.stack.defer(startInterval(turnMs, () => health.#findOutsiders(context.log), onError))
-    context.stack.defer(startInterval(outdatedMs, () => health.#outdated.turn(), onError))
     context.stack.defer(startInterval(backupMs, () => health.#checkBackup(), onError))
     context.stack.defer(startInterval(turnMs, async () => health.#checkDisk(), onError))
     health.#watchDisks(context.stack)
@@ -218,7 +213,7 @@ export class Health {
     await this.#ipv6.check(realClock.now())
     this.problems.set('endpoint', endpointProblem(this.#settings, this.#parts.network.standing))
     this.problems.set('stalled', stalledProblem(this.#parts.chain.follower.status()))
-    const labels = this.#parts.content.versions.unreachableSites().map(({ label }) => label)
+    const labels = this.#parts.content.versions.unreachableSites()
     const named = `${labels.slice(0, sitesNamedMax).join(', ')}${labels.length > sitesNamedMax ? ' and more' : ''}`
     this.problems.set(
       'stale',
@@ -281,9 +276,8 @@ export class Health {
     const { network, content } = this.#parts
     const { denied, versions } = content
     const partial = [...denied.partialRoots()].filter(network.named.has)
-    const lost = versions.unreachableSites().filter(({ isStale }) => !isStale)
-    const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
-    const outdated = [...this.#outdated.list(), ...(network.standing.disputedSites ?? [])]
+    const incomplete = [...versions.unreachableSites(), ...versions.labelsOf(...partial)]
+    const disputed = network.standing.disputedSites ?? []
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     const hasOldChain =
       this.#parts.chain.builtIn?.hasOldChain() ?? leavesDns(this.#settings, network.standing)
@@ -298,7 +292,7 @@ export class Health {
       hasHttp3: this.#hasHttp3,
       lacksIpv6: this.#ipv6.isMissing,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
-      incompleteSites: [...incomplete, ...outdated, ...unpaidSites].sort().slice(0, withdrawnMax),
+      incompleteSites: [...incomplete, ...disputed, ...unpaidSites].sort().slice(0, withdrawnMax),
       unpaidSites,
       deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),
     }

@@ -137,10 +137,11 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
   'partition, publication on the side of two': trial =>
     whilePartitioned(trial, async () => {
       await untilNames(trial, 2, host, [2, 3])
+      trial.readers.mayLackVersion = true
       succeeds(await trial.publish([], 2))
       await trial.untilNamed(1, 'stale', /no edge delivers the current version of steady/)
-      const answer = await untilAnswers(trial, 1, `http://${host}/`, 200)
-      assert.match(`${answer.headers['x-inxt-stale']}`, /^baf/)
+      const answer = await untilAnswers(trial, 1, `http://${host}/`, 502)
+      assert.equal(answer.headers['x-inxt-error'], 'content/missing')
     }),
 
   'partition, publication on the side of one': trial =>
@@ -148,6 +149,7 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
       const { code, text } = await trial.publish([], 1)
       assert.notEqual(code, 0)
       assert.match(text, /only 1 of 2 edges/)
+      trial.readers.mayLackVersion = true
       succeeds(await trial.publish(['--copies', '1'], 1))
       await trial.untilNamed(2, 'stale', /no edge delivers/)
       const cause = RegExp(`DNS does not list ${trial.lab.bed.address(1)}: .*(gossip|cannot reach)`)

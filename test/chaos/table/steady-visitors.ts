@@ -2,7 +2,7 @@
 //
 // A visitor asks the name servers in random order until one gives addresses, keeps them for their TTL, and tries the
 // next address only if a connection cannot be opened. A page is two files. Each must belong to a published version, and
-// to the newest one unless the response says otherwise.
+// to the newest one.
 
 import { delay } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
@@ -12,8 +12,8 @@ import { edgeMachines, type Lab, spareMachine } from './lab.ts'
 
 export interface Counts {
   pages: number
-  /** Pages with a file of an earlier version, which the response declared. */
-  stale: number
+  /** Pages that an edge refused because it could not fetch the newest version. */
+  missing: number
   /** Pages that were in flight at an edge when it was killed, or that were requested while no edge ran. */
   killed: number
   readonly failures: string[]
@@ -44,9 +44,11 @@ export async function request(address: string, host: string, path: string): Prom
 }
 
 export class SteadyVisitors implements AsyncDisposable {
-  /** No response may be older than this version without saying so. */
+  /** No response may be older than this version. */
   newest = 0
-  counts: Counts = { pages: 0, stale: 0, killed: 0, failures: [] }
+  /** Whether the event keeps the newest version from an edge. */
+  mayLackVersion = false
+  counts: Counts = { pages: 0, missing: 0, killed: 0, failures: [] }
   readonly #lab: Lab
   readonly #host: string
   readonly #stopped = new AbortController()
@@ -61,7 +63,7 @@ export class SteadyVisitors implements AsyncDisposable {
   /** Returns the counts since the last call. */
   take(): Counts {
     const { counts } = this
-    this.counts = { pages: 0, stale: 0, killed: 0, failures: [] }
+    this.counts = { pages: 0, missing: 0, killed: 0, failures: [] }
     return counts
   }
 
@@ -78,7 +80,7 @@ export class SteadyVisitors implements AsyncDisposable {
       const outcome = await this.#loadPage(shuffle(realRandom, cached.addresses))
       const isDown = wasDown || this.#lab.running().length === 0
       this.counts.pages++
-      if (outcome === 'stale' || outcome === 'killed') this.counts[outcome]++
+      if (outcome === 'missing' || outcome === 'killed') this.counts[outcome]++
       else if (outcome === 'unreachable' && isDown) this.counts.killed++
       else if (outcome !== 'good') this.counts.failures.push(outcome)
     }
@@ -92,15 +94,13 @@ export class SteadyVisitors implements AsyncDisposable {
     return { addresses: [], untilAt: 0 }
   }
 
-  /** Returns 'good', 'stale', 'killed', 'unreachable', or what was wrong. */
+  /** Returns 'good', 'missing', 'killed', 'unreachable', or what was wrong. */
   async #loadPage(addresses: readonly string[]): Promise<string> {
-    let outcome = 'good'
     for (const file of Object.keys(siteFiles(0))) {
       const found = await this.#loadFile(addresses, file)
-      if (found === 'stale') outcome = found
-      else if (found !== 'good') return found
+      if (found !== 'good') return found
     }
-    return outcome
+    return 'good'
   }
 
   async #loadFile(addresses: readonly string[], file: string): Promise<string> {
@@ -109,10 +109,10 @@ export class SteadyVisitors implements AsyncDisposable {
       try {
         const answer = await request(address, this.#host, file === 'index.html' ? '/' : `/${file}`)
         if (answer === undefined) continue
+        if (this.mayLackVersion && answer.headers['x-inxt-error'] === 'content/missing') return 'missing'
         if (answer.status !== 200) return `${address} answered ${answer.status} for ${file}`
         const version = Number(/\d+/.exec(answer.body.slice(0, 20)))
         if (answer.body !== siteFiles(version)[file]) return `${address} sent wrong bytes for ${file}`
-        if (answer.headers['x-inxt-stale'] !== undefined) return 'stale'
         return version >= newest ? 'good' : `${address} sent version ${version} instead of ${newest}`
       } catch (error) {
         const wasKilled = this.#lab.kills.some(
