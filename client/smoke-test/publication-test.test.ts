@@ -154,7 +154,13 @@ test('each grant of a publication names its holder, and a wallet signs once', as
     wallet: 'external',
   })
   await deploy()
-  const routes = ['visits/shop', 'uploads/trial/page', 'uploads/migrations', 'uploads/trial']
+  const routes = [
+    'visits/shop',
+    'uploads/stores',
+    'uploads/trial/page',
+    'uploads/migrations',
+    'uploads/trial',
+  ]
   assert.deepEqual(holders, new Map(routes.map(route => [`/inxt/${route}`, holder])))
   assert.equal(signed.length, 1)
 })

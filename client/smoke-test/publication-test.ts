@@ -114,11 +114,14 @@ export class PublicationTest implements Disposable {
     const { hasFunctions, needsTest } = await this.#traits
     this.#smokeTest.holders = holders
     const isTested = needsTest && !this.#options.skipTrial && name.contenthash !== '0x'
+    // First of all, because `prepare` and the edges migrate live data.
+    if (hasFunctions && name.contenthash !== '0x' && !this.#isLiveAlready)
+      await this.#smokeTest.checkStores(this.#options)
     try {
       if (isTested && (hasFunctions || !this.#isLiveAlready))
         return await this.#withRemovedPages(await this.#deployTested(deployment, changes))
       await deployment.prepare?.()
-      if (hasFunctions && !name.isNew) await this.#smokeTest.migrate(changes, false, this.#options)
+      if (hasFunctions && !name.isNew) await this.#smokeTest.migrate(changes, false)
       return await this.#withRemovedPages(await deployment.goLive())
     } catch (error) {
       throw changes.explained(error, name.label)
@@ -225,7 +228,7 @@ export class PublicationTest implements Disposable {
   ): Promise<string> {
     const smokeTest = this.#smokeTest
     const { hasFunctions } = await this.#traits
-    if (hasFunctions) await smokeTest.migrate(changes, !this.#isLiveAlready, this.#options)
+    if (hasFunctions) await smokeTest.migrate(changes, !this.#isLiveAlready)
     if (this.#isLiveAlready && changes.isEmpty) return 'this version is live already'
     const worked = workingPages(before)
     if (worked.length === 0) return 'note: no page of the live version works, so the new one is not tested'

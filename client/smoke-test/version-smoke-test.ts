@@ -103,11 +103,24 @@ export class VersionSmokeTest {
     return { status: null, about: 'no edge can run the smoke test' }
   }
 
+  /** Stops a version that renames a store. Faults: wallet/*, and those of `passGate`. */
+  async checkStores(gate: GateOptions): Promise<void> {
+    const authorization = (await this.access())?.authorization
+    for (const edge of authorization === undefined ? [] : this.edges) {
+      const call = this.#callTo(edge, authorization!, migrationMs)
+      const answer = await callEdge(await this.#wayTo(edge), publisherApi.checkStores, call).catch(
+        withoutFault,
+      )
+      if (answer !== undefined) return await passGate(answer.renamedStores.map(renamedStoreFinding), gate)
+    }
+    await this.#session.steps.note('no edge could check whether the version renames a store')
+  }
+
   /**
    * Applies the migrations of the version. Missing ones are refused if `isStrict`, and noted otherwise.
-   * Faults: publish/broken, wallet/*, and those of `passGate` for a renamed store.
+   * Faults: publish/broken, wallet/*.
    */
-  async migrate(changes: DataChanges, isStrict: boolean, gate: GateOptions): Promise<void> {
+  async migrate(changes: DataChanges, isStrict: boolean): Promise<void> {
     const { account, steps } = this.#session
     const label = this.#label
     // A printed transaction may never be sent.
@@ -123,7 +136,6 @@ export class VersionSmokeTest {
       if (answer === undefined) continue
       changes.add(answer.appliedMigrations, answer.restorePoints)
       for (const line of answer.appliedMigrations) await steps.note(line)
-      await passGate((answer.renamedStores ?? []).map(renamedStoreFinding), gate)
       if (isStrict) refuseMissingMigrations(label, answer.missingMigrations)
       for (const { database, cause, isUndone } of answer.missingMigrations) {
         const command = `\`inxt db migrate ${label} --database ${database}\``

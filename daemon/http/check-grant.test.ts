@@ -116,7 +116,7 @@ function smokeTestRoutes() {
     { access: accessFor(() => [owner]), now: () => now },
     { countSignature() {} },
   )
-  const { tryVersion, tryPage, migrateVersion } = publisherApi
+  const { tryVersion, tryPage, migrateVersion, checkStores } = publisherApi
   const visits = {
     access: accessFor(() => [owner]),
     now: () => now,
@@ -127,9 +127,10 @@ function smokeTestRoutes() {
     ...serve(tryVersion, check, async () => ({ tried: { status: 200 } })),
     ...serve(tryPage, check, async () => ({ status: 200 })),
     ...serve(migrateVersion, check, async () => ({ appliedMigrations: [], missingMigrations: [] })),
+    ...serve(checkStores, check, async () => ({ renamedStores: [] })),
     ...createVisitsRoutes(visits as never, check),
   }
-  const rows = { tryVersion, tryPage, migrateVersion, visits: smokeTestApi.visitsOfSite }
+  const rows = { tryVersion, tryPage, migrateVersion, checkStores, visits: smokeTestApi.visitsOfSite }
   const params = { name: 'myapp', root: version }
   const body = JSON.stringify({ version: 'live', host: 'myapp.inxt', path: '/report' })
   return async (authorization: string, peer?: string): Promise<string[]> => {
@@ -146,7 +147,13 @@ function smokeTestRoutes() {
 test('the grant of a smoke test is useless to an edge that has received it', async () => {
   const openedBy = smokeTestRoutes()
   const grant = await grantOf(owner, smokeTestRoot + version, holder)
-  assert.deepEqual(await openedBy(grant, holder.key), ['tryVersion', 'tryPage', 'migrateVersion', 'visits'])
+  assert.deepEqual(await openedBy(grant, holder.key), [
+    'tryVersion',
+    'tryPage',
+    'migrateVersion',
+    'checkStores',
+    'visits',
+  ])
   assert.deepEqual(await openedBy(grant, 'an edge'), [])
   assert.deepEqual(await openedBy(grant), [])
   for (const forged of [undefined, { ...holder, key: 'an edge' }])

@@ -242,13 +242,14 @@ export function smokeTestRoute(
     host.publishers,
     async ({ caller: { grant }, params }) => {
       requireAdmitted(host, grant.name)
-      const root = formatCid(parseCid(params.root))
-      return {
-        ...(await migrate(grant.name, root)),
-        renamedStores: await findRenamedStores(grant.name, root),
-      }
+      return await migrate(grant.name, formatCid(parseCid(params.root)))
     },
   )
+
+  const stores = serve(publisherApi.checkStores, host.publishers, async ({ caller: { grant }, params }) => {
+    requireAdmitted(host, grant.name)
+    return { renamedStores: await findRenamedStores(grant.name, formatCid(parseCid(params.root))) }
+  })
 
   const tryVersion = serve(
     publisherApi.tryVersion,
@@ -281,5 +282,5 @@ export function smokeTestRoute(
       return { tried, ...facts }
     },
   )
-  return { ...migration, ...pages, ...tryVersion }
+  return { ...stores, ...migration, ...pages, ...tryVersion }
 }

@@ -144,8 +144,19 @@ export const publisherApi = defineRoutes({
         v.optional(v.array(v.object({ database: v.string(), id: v.string() }))),
         'The points before these migrations.',
       ),
+    }),
+  },
+  checkStores: {
+    method: 'POST',
+    path: '/inxt/uploads/stores/<root>',
+    summary:
+      'Compares the stores of a version with the live ones, and changes nothing. ' +
+      'The grant must be for a smoke test, and must name its holder.',
+    ...forPublishers,
+    bytesMax: 1024,
+    response: v.object({
       renamedStores: about(
-        v.optional(v.array(v.string())),
+        v.array(v.string()),
         'A text for each kind of store of which the version drops one that is live, and adds another.',
       ),
     }),
