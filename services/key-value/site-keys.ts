@@ -1,5 +1,7 @@
 // The keys of a site in the form that its functions use.
 
+import { hash } from 'node:crypto'
+import { Fault } from '../../base/fault.ts'
 import { KeyCopies, type KeyCopiesOptions } from './key-copies.ts'
 import type { KeyRequest, KeyResult } from './leader/store-messages.ts'
 
@@ -24,7 +26,12 @@ export interface KeyValues {
    * change.
    */
   get(key: string, cacheMs?: number): Promise<KeyValue | undefined>
-  put(key: string, value: Uint8Array, options: KeyOptions): Promise<void>
+  /** With `replaces`, the key must have a value with that `valueDigest` at the write. Fault input/declined. */
+  put(
+    key: string,
+    value: Uint8Array,
+    options: KeyOptions & { readonly replaces?: string | undefined },
+  ): Promise<void>
   delete(key: string): Promise<void>
   /** Lists the keys that follow `after`. If there are more, `next` is the `after` of the next page. */
   list(range: { readonly prefix: string; readonly after: string; readonly countMax: number }): Promise<{
@@ -32,6 +39,9 @@ export interface KeyValues {
     readonly next: string | undefined
   }>
 }
+
+export const valueDigest = (value: Uint8Array | undefined): string | undefined =>
+  value && hash('sha256', value)
 
 type Run = (space: string, request: KeyRequest) => Promise<KeyResult>
 
@@ -45,7 +55,11 @@ export function createSiteKeys(
   const copies = new KeyCopies({ read, now, ...logs })
   const keysOf = (space: string): KeyValues => {
     const write = async (request: KeyRequest & { readonly key: string }): Promise<void> => {
-      await run(space, request).finally(() => copies.replace(space, request.key))
+      const { isChanged } = await run(space, request).finally(() => copies.replace(space, request.key))
+      if (isChanged === false)
+        throw new Fault('input/declined', 'the value has changed since it was opened', {
+          hint: 'Open it again.',
+        })
     }
     return {
       async get(key, cacheMs) {

@@ -9,9 +9,9 @@ import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { mib } from '../../config/setting-definition.ts'
-import { valueBytesMax } from '../../services/key-value/api/values.ts'
+import { policyKey, valueBytesMax } from '../../services/key-value/api/values.ts'
 import { openTestStores, type TestStore } from '../../services/key-value/io/testing-stores.ts'
-import type { KeyValues } from '../../services/key-value/site-keys.ts'
+import { type KeyValues, valueDigest } from '../../services/key-value/site-keys.ts'
 import { ProcessMemory } from '../../services/process-memory.ts'
 import { toolsMissing } from '../tools.ts'
 
@@ -37,8 +37,8 @@ async function countKept(keys: KeyValues): Promise<number> {
   return listed.keys.filter(({ metadata }) => metadata === expiring.metadata).length
 }
 
-function clientOf(stack: AsyncDisposableStack, { port }: TestStore): Redis {
-  const client = new Redis({ port, username: 'shop', password: 'any' }).on('error', () => {})
+function clientOf(stack: AsyncDisposableStack, { port }: TestStore, username = 'shop'): Redis {
+  const client = new Redis({ port, username, password: 'any' }).on('error', () => {})
   stack.defer(() => client.disconnect())
   return client
 }
@@ -46,6 +46,11 @@ function clientOf(stack: AsyncDisposableStack, { port }: TestStore): Redis {
 async function cache(client: Redis, count: number): Promise<void> {
   for (let i = 0; i < count; i++) await client.set(`cached ${i}`, value, 'EX', 1000)
 }
+
+const declare = (edge: TestStore, policy: string): Promise<void> =>
+  edge
+    .keysOf('shop')
+    .put(policyKey, Buffer.from(`${policy}\n`), { metadata: undefined, expiresAt: undefined })
 
 /** Stops the leader of `shop`. Returns another edge when the store answers there. */
 async function failOver(edges: readonly TestStore[], storeBytesMax: number): Promise<TestStore> {
@@ -104,6 +109,39 @@ for (const [title, engine, skip] of [
       assert.equal(await fill(edge!.keysOf('shop'), 'a', 2), 2)
     })
 
+    test('of several writes that replace one value, exactly one succeeds', async () => {
+      await using stack = new AsyncDisposableStack()
+      const edges = await openTestStores(stack, { edges: 3, settings: { 'redis.engine': engine } })
+      const keys = edges[0]!.keysOf('shop')
+      const client = clientOf(stack, edges[0]!)
+      await keys.put('text', value, expiring)
+      await client.hset('hash', 'a', 'first')
+      for (const key of ['text', 'hash']) {
+        const stored = (await keys.get(key))!
+        const options = { ...expiring, metadata: stored.metadata, replaces: valueDigest(stored.value) }
+        const next = (at: number) => Buffer.from(`{"a":"next${at}"}`)
+        const writes = edges.map((edge, at) => edge.keysOf('shop').put(key, next(at), options))
+        const codes = await Promise.all(
+          writes.map(write =>
+            write.then(
+              () => 'stored',
+              ({ code }) => code,
+            ),
+          ),
+        )
+        assert.deepEqual(codes.toSorted(), ['input/declined', 'input/declined', 'stored'])
+        const winner = codes.indexOf('stored')
+        if (key === 'hash') assert.equal(await client.hget(key, 'a'), `next${winner}`)
+        else
+          assert.deepEqual(
+            [await client.getBuffer(key), (await keys.get(key))!.metadata],
+            [next(winner), expiring.metadata],
+          )
+        await keys.delete(key)
+        await assert.rejects(keys.put(key, value, options), { code: 'input/declined' })
+      }
+    })
+
     test('values of 25 MiB pass through any edge, and a leader with a lower limit keeps all', async () => {
       await using stack = new AsyncDisposableStack()
       const edges = await openTestStores(stack, { edges: 3, settings: { 'redis.engine': engine } })
@@ -139,7 +177,6 @@ test('without memory, a large store stops growing and a further one is refused b
 describe('eviction', { skip: noRedis }, () => {
   const settings = {
     'redis.engine': redis,
-    'redis.evictionPolicy': 'volatile-lru',
     'functions.storeBytesMax': 6 * mib,
   }
 
@@ -147,6 +184,7 @@ describe('eviction', { skip: noRedis }, () => {
     await using stack = new AsyncDisposableStack()
     const edges = await openTestStores(stack, { edges: 3, settings })
     const keys = edges[0]!.keysOf('shop')
+    await declare(edges[0]!, 'volatile-lru')
     await fill(keys, 'before', 10)
     await cache(clientOf(stack, edges[0]!), 80)
     assert.equal(await fill(keys, 'after', 10), 10)
@@ -159,9 +197,8 @@ describe('eviction', { skip: noRedis }, () => {
 
   test('the first value of a function in a full cache is safe under any policy', async () => {
     await using stack = new AsyncDisposableStack()
-    const [edge] = await openTestStores(stack, {
-      settings: { ...settings, 'redis.evictionPolicy': 'allkeys-lfu' },
-    })
+    const [edge] = await openTestStores(stack, { settings })
+    await declare(edge!, 'allkeys-lfu')
     const client = clientOf(stack, edge!)
     await cache(client, 100)
     for (let i = 0; i < 100; i++) await client.set(`lasting ${i}`, value)
@@ -176,7 +213,7 @@ describe('eviction', { skip: noRedis }, () => {
     const edges = await openTestStores(stack, { edges: 3, settings })
     await cache(clientOf(stack, edges[0]!), 5)
     await edges[0]!.keysOf('shop').put('kept before', value, lasting)
-    for (const edge of edges) Object.assign(edge.settings, { 'redis.evictionPolicy': 'allkeys-lru' })
+    await declare(edges[0]!, 'allkeys-lru')
     // The new leader also keeps the five cached keys. Ten values and the engine's own data would fill 2 MiB.
     const survivor = await failOver(edges, 3 * mib)
     const client = clientOf(stack, survivor)
@@ -193,16 +230,33 @@ describe('eviction', { skip: noRedis }, () => {
       settings: { ...settings, 'functions.storeBytesMax': 2 * mib },
     })
     const client = clientOf(stack, edge!)
-    await client.ping()
+    await client.set(policyKey, 'volatile-lru')
     const count = await fill(edge!.keysOf('shop'), 'a')
     await cache(client, 40)
     assert.equal(await countKept(edge!.keysOf('shop')), count)
+  })
+
+  test('a policy holds only for the site that declares it, and while it does', async () => {
+    await using stack = new AsyncDisposableStack()
+    const [edge] = await openTestStores(stack, { settings })
+    const [shop, blog] = [clientOf(stack, edge!), clientOf(stack, edge!, 'blog')]
+    await shop.ping()
+    await fill(edge!.keysOf('shop'), 'a', 1)
+    await edge!.keysOf('shop').put('kept lasting', value, { ...expiring, expiresAt: undefined })
+    await declare(edge!, 'allkeys-random')
+    for (let i = 0; i < 150; i++) await shop.set(`lasting ${i}`, value)
+    assert.equal(await countKept(edge!.keysOf('shop')), 2)
+    await assert.rejects(cache(blog, 150), /OOM/)
+    assert.equal(await blog.exists('cached 0'), 1)
+    await shop.del(policyKey)
+    await assert.rejects(cache(shop, 150), /OOM/)
   })
 
   test('a site that fills the edge evicts no key of another', async () => {
     await using stack = new AsyncDisposableStack()
     const own = { ...settings, 'functions.diskBytesMax': 8 * mib }
     const [edge] = await openTestStores(stack, { settings: own, isPrivateNetwork: true })
+    await declare(edge!, 'volatile-lru')
     const client = clientOf(stack, edge!)
     await cache(client, 30)
     assert.ok((await fill(edge!.keysOf('blog'), 'a')) > 30)

@@ -7,9 +7,17 @@ import { deleteSecret, listSecrets, setSecrets } from '../../../client/functions
 import { controlApplication } from '../../../client/hosting/order-services.ts'
 import { readApplication } from '../../../client/hosting/read-application.ts'
 import { scaleApplication } from '../../../client/hosting/scale-application.ts'
-import { deleteValue, getValue, homeEdge, listValues, putValue } from '../../../client/key-value/site-data.ts'
+import {
+  deleteValue,
+  getValue,
+  homeEdge,
+  listValues,
+  withAccess,
+} from '../../../client/key-value/site-data.ts'
+import { SiteValues } from '../../../client/key-value/site-values.ts'
 import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
+import { valueDigest } from '../../../services/key-value/site-keys.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */
@@ -65,13 +73,20 @@ export const siteDataOperations = {
   }),
   'value.put': operation({
     input: { site, key: word, value: text(editedLengthMax), shown: v.optional(text(64)) },
-    async run({ shown, ...input }, { request }) {
-      if (shown !== undefined) {
-        const stored = Buffer.from(await getValue({ ...input, ...request })).toString('base64')
-        requireShown(shown, stored, `${input.key} has changed since it was opened.`, 'Open it again.')
-      }
-      await putValue({ ...input, ...request, value: utf8(input.value) })
-    },
+    run: ({ site, key, value, shown }, { request }) =>
+      withAccess({ site, ...request }, async access => {
+        const values = new SiteValues(access)
+        const stored = shown === undefined ? undefined : await values.get(key)
+        // A leader of an earlier release ignores the digest.
+        if (stored)
+          requireShown(
+            shown,
+            stored.toString('base64'),
+            `${key} has changed since it was opened.`,
+            'Open it again.',
+          )
+        await values.put(key, utf8(value), valueDigest(stored))
+      }),
   }),
   'value.delete': operation({
     input: { site, key: word },

@@ -14,6 +14,9 @@ export const storedKeyBytesMax = keyBytesMax + 128
 export const reservedNamespace = 'inxt.kv'
 /** Key of the namespaces that any version has used, one on each line. */
 export const namesKey = `${reservedNamespace}:namespaces`
+/** Key by which the owner of a site declares the keys of its Redis clients a cache. */
+export const policyKey = `${reservedNamespace}:maxmemory-policy`
+export const policyPattern = /^\s*(noeviction|volatile-ttl|(?:volatile|allkeys)-(?:lru|lfu|random))\s*$/
 
 const keyText = v.pipe(
   v.string(),
@@ -23,6 +26,10 @@ const key = v.pipe(keyText, v.minLength(1, 'must not be empty'))
 const value = about(
   v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'must be base64')),
   'The bytes in base64.',
+)
+const replaces = about(
+  v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 hash in hex'))),
+  'The SHA-256 hash that the stored value must have, or a new one is refused. A deletion ignores it.',
 )
 
 export const valuesApi = defineRoutes({
@@ -76,7 +83,7 @@ export const valuesApi = defineRoutes({
     caller: 'publisher',
     action: 'values',
     bytesMax: messageBytesMax,
-    body: v.object({ key, value: v.nullable(value) }),
+    body: v.object({ key, value: v.nullable(value), replaces }),
     response: v.object({}),
   },
 })

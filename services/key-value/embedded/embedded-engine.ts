@@ -6,6 +6,7 @@ import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
 import { type KeyRequest, type KeyResult, neverExpires } from '../leader/store-messages.ts'
 import { writeReply } from '../redis-protocol.ts'
+import { valueDigest } from '../site-keys.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type Change, type KeyRange, type StoredValue, sizeOf } from '../value-store.ts'
 import type { CommandContext } from './redis-values.ts'
@@ -64,7 +65,9 @@ export async function runRequest(
       await values.delete(site, request.key)
       return {}
     case 'put': {
-      const { key, value, metadata, expiresAt } = request
+      const { key, value, metadata, expiresAt, replaces } = request
+      if (replaces && replaces !== valueDigest((await values.get(site, key))?.value))
+        return { isChanged: false }
       await values.change(site, key, () => ({ value, metadata, expiresAt }))
       return {}
     }

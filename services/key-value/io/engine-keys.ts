@@ -10,6 +10,7 @@ import { hashMetadata } from '../embedded/redis-values.ts'
 import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly, smallValueBytesMax } from '../large-values.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
+import { valueDigest } from '../site-keys.ts'
 
 export interface EngineClient {
   /** Texts are returned as bytes. Faults: store/full, net/unreachable. */
@@ -54,6 +55,19 @@ for _, key in ipairs(keys) do
   end
 end
 return page`
+/**
+ * Without arguments, returns the state of a key. Given that state, runs commands only if the key still has it. Each
+ * command follows the number of its words. `unpack` cannot take all fields of a large hash.
+ */
+const swapScript = `local state, at = redis.sha1hex(redis.call('DUMP', KEYS[1]) or ''), 2
+if state ~= ARGV[1] then return state end
+while at <= #ARGV do
+  local last = at + ARGV[at]
+  if ARGV[at + 1] ~= 'HSET' then redis.call(unpack(ARGV, at + 1, last))
+  else for i = at + 3, last, 2 do redis.call('HSET', KEYS[1], ARGV[i], ARGV[i + 1]) end end
+  at = last + 1
+end
+return 1`
 
 export const inMetadataDatabase = (...commands: Args[]): Args[] => [
   ['SELECT', `${metadataDatabase}`],
@@ -99,10 +113,11 @@ function fail(cause: Error): never {
 
 /** `withPut` are further commands for the transaction of a put. Faults: store/full, net/unreachable. */
 export async function runInEngine(
-  { send }: EngineClient,
+  client: EngineClient,
   request: KeyRequest,
   withPut: readonly Args[] = [],
 ): Promise<KeyResult> {
+  const { send } = client
   switch (request.kind) {
     case 'get': {
       const [found, expiresAt, metadata] = await send<[Buffer[] | Buffer | number, number?, Buffer?] | []>([
@@ -121,10 +136,10 @@ export async function runInEngine(
       }
     }
     case 'put': {
-      const { key, value, metadata, expiresAt } = request
-      await Promise.all(
-        [['MULTI'], ...commandsOf(key, { value, metadata, expiresAt }), ...withPut, ['EXEC']].map(send),
-      )
+      const { key, value, metadata, expiresAt, replaces } = request
+      const commands = [...commandsOf(key, { value, metadata, expiresAt }), ...withPut]
+      if (replaces) return { isChanged: await swap(client, key, replaces, commands) }
+      await Promise.all([['MULTI'], ...commands, ['EXEC']].map(send))
       return {}
     }
     case 'sql':
@@ -154,6 +169,16 @@ export async function runInEngine(
       return { keys, next: rows.length > countMax && next !== after ? next : undefined }
     }
   }
+}
+
+/** WATCH is no alternative, because all functions share the connection. */
+async function swap(client: EngineClient, key: string, digest: string, commands: Args[]): Promise<boolean> {
+  const script = ['EVAL', swapScript, '1', key]
+  const state = await client.send<Buffer>(script)
+  if (valueDigest((await runInEngine(client, { kind: 'get', key })).found?.value) !== digest) return false
+  return (
+    (await client.send([...script, state, ...commands.flatMap(args => [`${args.length}`, ...args])])) === 1
+  )
 }
 
 function fieldsIn(args: readonly Buffer[]): Map<string, Uint8Array> {

@@ -2,8 +2,9 @@
 //
 // Both are ordinary keys of database 0, so a sorted set beside their metadata lists the former, scored by expiry. Its
 // member "" says that the list is complete. A store that no Redis client has used needs no list: it evicts nothing.
-// Values without an expiry are listed only once a leader has had an `allkeys-*` policy.
+// Values without an expiry are listed only once the store has had an `allkeys-*` policy.
 
+import { withoutFault } from '../../../base/fault.ts'
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
 
@@ -75,17 +76,26 @@ export class KeptKeys {
   isComplete = false
   /** Whether the list has had a key since the engine started. */
   hasKeys = false
+  /** Whether keys of Redis clients need no expiry to be evicted. */
+  evictsAll = false
   readonly #send: EngineClient['send']
   readonly #cursors = new Map<string, string>()
-  readonly #evictsAll: boolean
-  #listsAll: boolean
+  #listsAll = false
   #isListing = false
   #hasBegun = false
 
-  /** With `evictsAll`, keys of Redis clients need no expiry to be evicted. */
-  constructor({ send }: EngineClient, evictsAll: boolean) {
+  constructor({ send }: EngineClient) {
     this.#send = send
-    this.#evictsAll = this.#listsAll = evictsAll
+  }
+
+  /** Extends the list if the policy covers more keys. After a failure, nothing is evicted until the next start. */
+  follow(policy: string): void {
+    this.evictsAll = policy.startsWith('allkeys')
+    if (!this.evictsAll || this.#listsAll) return
+    const hadBegun = this.#hasBegun
+    this.#listsAll = true
+    this.isComplete = this.#hasBegun = false
+    if (hadBegun) this.begin(true).catch(withoutFault)
   }
 
   async load(): Promise<void> {
@@ -93,11 +103,9 @@ export class KeptKeys {
     if (`${type}` !== 'zset') return
     const commands = inMetadataDatabase(['ZSCORE', listKey, ''], ['ZCARD', listKey])
     const [, mark, count] = await Promise.all(commands.map(this.#send))
-    const coversAll = Number(`${mark}`) === Number(marks.all)
-    // The next leader may have another policy, and trusts the mark.
-    this.#listsAll ||= coversAll
-    this.#isListing = mark !== null
-    this.isComplete = this.#hasBegun = this.#listsAll ? coversAll : this.#isListing
+    // The policy may change again, and the next leader trusts the mark.
+    this.#listsAll = Number(`${mark}`) === Number(marks.all)
+    this.isComplete = this.#hasBegun = this.#isListing = mark !== null
     this.hasKeys = Number(count) > Number(this.#isListing)
   }
 
@@ -105,13 +113,14 @@ export class KeptKeys {
   async begin(mayHaveKeys: boolean): Promise<void> {
     if (this.#hasBegun) return
     this.#hasBegun = this.#isListing = true
+    const listsAll = this.#listsAll
     for (let cursor = '0'; mayHaveKeys; mayHaveKeys = cursor !== '0') {
-      const args = [cursor, `${this.#listsAll}`]
+      const args = [cursor, `${listsAll}`]
       const [next, count] = await this.#send<[Buffer, number]>(['EVAL', adoptScript, '0', ...args])
       this.hasKeys ||= count > 0
       cursor = `${next}`
     }
-    this.isComplete = true
+    this.isComplete ||= listsAll === this.#listsAll
   }
 
   /** Returns the commands that belong in the transaction of a function's write. */
@@ -144,13 +153,7 @@ export class KeptKeys {
     for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes; )
       for (const [database, ends] of emptyEnds) {
         const cursor = this.#cursors.get(database) ?? '0'
-        const args = [
-          database,
-          cursor,
-          `${wantedBytes - freedBytes}`,
-          `${this.#evictsAll}`,
-          `${this.hasKeys}`,
-        ]
+        const args = [database, cursor, `${wantedBytes - freedBytes}`, `${this.evictsAll}`, `${this.hasKeys}`]
         const [next, bytes] = await this.#send<[Buffer, number]>(['EVAL', evictScript, '0', ...args])
         this.#cursors.set(database, `${next}`)
         emptyEnds.set(database, bytes > 0 ? 0 : ends + Number(`${next}` === '0'))

@@ -64,7 +64,7 @@ const keyRequests = [
   sqlRequestSchema,
   keyChanges,
   v.object({ kind: v.literal('get'), key: text, bytesMax: v.optional(wholeNumber) }),
-  v.object({ kind: v.literal('put'), key: text, value: bytes, ...options }),
+  v.object({ kind: v.literal('put'), key: text, value: bytes, ...options, replaces: v.optional(text) }),
   v.object({ kind: v.literal('delete'), key: text }),
   v.object({
     kind: v.literal('list'),
