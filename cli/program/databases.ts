@@ -25,9 +25,10 @@ export function addDatabases(program: Command): void {
       new Option('--local', 'the databases of `inxt dev` in this folder').default(false).conflicts('preview'),
     )
   const forOne = (name: string, usage: string, add = forAll): Command =>
-    add(name, usage)
-      .option('--database <name>', 'name of the database or of its binding, if there are several')
-      .option('--env <name>', "environment in Wrangler's configuration")
+    add(name, usage).option(
+      '--database <name>',
+      'name of the database or of its binding, if there are several',
+    )
 
   forAll('list', 'inxt db list mysite')
     .description('list the databases')

@@ -56,6 +56,9 @@ export function addFunctions(program: Command): void {
   addValues(program)
   addDatabases(program)
   addSecrets(program)
+  for (const group of program.commands.filter(one => /^(kv|db|bucket|secret|redis)$/.test(one.name())))
+    for (const command of group.commands.length > 0 ? group.commands : [group])
+      command.option('--env <name>', 'use the site of this environment, such as mysite-staging')
 
   example(withWallet(onChain(program.command('trust'))), 'inxt trust mysite --edges 192.0.2.1,192.0.2.2')
     .description('show or choose the edges that get the secrets, code, data and keys of a site')

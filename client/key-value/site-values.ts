@@ -71,7 +71,7 @@ export class SiteValues {
     return Buffer.from((await this.#ask(valuesApi.get, { key }, transferMs)).value, 'base64')
   }
 
-  async put(key: string, value: Uint8Array): Promise<void> {
+  async put(key: string, value: Uint8Array, replaces?: string): Promise<void> {
     if (value.length > valueBytesMax)
       throw new Fault(
         'bytes/too-large',
@@ -79,7 +79,7 @@ export class SiteValues {
       )
     await this.#ask(
       valuesApi.put,
-      { key, value: Buffer.from(value).toString('base64') },
+      { key, value: Buffer.from(value).toString('base64'), replaces },
       answerMs + Math.ceil((transferMs * value.length) / valueBytesMax),
     )
   }

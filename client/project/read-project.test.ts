@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { environmentLabel } from './read-project.ts'
+import { dataLabel, environmentLabel } from './read-project.ts'
 
 test("an environment has its own site, unless it is that of the project's site", async t => {
   const [before, folder] = [process.cwd(), await mkdtemp(join(tmpdir(), 'inxt-label-'))]
@@ -20,5 +20,16 @@ test("an environment has its own site, unless it is that of the project's site",
   ] as const) {
     await writeFile('inxt.json', JSON.stringify(file))
     assert.equal(await environmentLabel(undefined, env), label)
+    assert.equal(await dataLabel(undefined, { env }), label)
   }
+  await writeFile('inxt.json', '{ "name": "shop" }')
+  assert.equal(await dataLabel(undefined, { env: 'staging', preview: true }), 'shop')
+  await assert.rejects(dataLabel(undefined, { env: '' }), /--env is empty/)
+  t.after(() => void delete process.env['CLOUDFLARE_ENV'])
+  process.env['CLOUDFLARE_ENV'] = 'staging'
+  assert.equal(await dataLabel(undefined, {}), 'shop-staging')
+  assert.equal(await dataLabel(undefined, { env: 'production' }), 'shop')
+  await rm('inxt.json')
+  await assert.rejects(dataLabel('shop', { env: 'staging' }), { hint: /Name shop-staging/ })
+  assert.equal(await dataLabel('shop-staging', { env: 'staging' }), 'shop-staging')
 })

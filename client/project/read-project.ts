@@ -27,6 +27,9 @@ export async function siteLabel(typed: string | undefined): Promise<string> {
   return label
 }
 
+const isSiteOf = (env: string, label: string, own: string | undefined): boolean =>
+  own === undefined ? isProduction(env) || label.endsWith(`-${labelFor(env)}`) : env === own
+
 /**
  * Like `siteLabel`, but an environment other than that of the project's site has a site of its own, as at Cloudflare:
  * `shop-staging`. Faults as `siteLabel`.
@@ -35,8 +38,23 @@ export async function environmentLabel(typed: string | undefined, env: string | 
   const label = await siteLabel(typed)
   if (env === undefined) return label
   const { name, env: own } = await readProject()
-  const isOwn = own === undefined ? isProduction(env) || label.endsWith(`-${labelFor(env)}`) : env === own
-  if (isOwn || name === undefined || label !== (await siteLabel(name))) return label
+  if (isSiteOf(env, label, own) || name === undefined || label !== (await siteLabel(name))) return label
   const base = own !== undefined && label.endsWith(`-${own}`) ? label.slice(0, -own.length - 1) : label
   return siteLabel(`${base}-${labelFor(env)}`)
+}
+
+/** Wrangler takes its environment from CLOUDFLARE_ENV too. */
+export const chosenEnvironment = (env?: string): string | undefined =>
+  (env ?? process.env['CLOUDFLARE_ENV']) || undefined
+
+/** The site whose data a command means. Previews belong to the project's own site. Faults as `siteLabel`. */
+export async function dataLabel(typed: string | undefined, options: { env?: string; preview?: boolean }) {
+  if (options.env === '') throw new Fault('input/invalid', '--env is empty', { hint: 'Name an environment.' })
+  const env = options.preview ? undefined : chosenEnvironment(options.env)
+  const label = await environmentLabel(typed, env)
+  const { name, env: own } = await readProject()
+  if (env === undefined || name !== undefined || isSiteOf(env, label, own)) return label
+  throw new Fault('input/invalid', `${label} may not be the site of the environment ${env}`, {
+    hint: `Name ${label}-${labelFor(env)}, or run the command beside an ${projectFileName} that names the site.`,
+  })
 }

@@ -93,9 +93,27 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     await passes('store', 'publish --preview --env staging')
     await stops('store', 'promote store', /built for the environment staging/)
     assert.equal(await read('http://store.inxt/'), '200 live')
+    assert.match(await passes('store', 'kv list --env staging'), /^store-staging has no such keys/m)
+    await passes('store', 'db list --env staging')
     await write('SALES')
     await stops('store', 'publish --skip-trial', /replaces the KV namespace ORDERS with SALES/)
     await passes('store', 'publish --allow renamed-store')
+  })
+
+  test('a publication that is stopped for a renamed store has migrated nothing', async () => {
+    const write = (name: string) => {
+      const d1_databases = [{ binding: 'DB', database_name: name, database_id: name }]
+      return writeWorker('till', { d1_databases }, "new Response('open')")
+    }
+    await write('orders')
+    await passes('till', 'publish')
+    await write('sales')
+    await writeFiles(join(shared.folder, 'till'), { 'migrations/1.sql': 'CREATE TABLE sales (id);' })
+    for (const line of ['publish', 'publish --skip-trial'])
+      await stops('till', line, /replaces the database orders with sales/)
+    assert.doesNotMatch(await passes('till', 'db list'), /sales/)
+    await passes('till', 'publish --allow renamed-store')
+    assert.match(await passes('till', 'db list'), /sales/)
   })
 
   test('a Worker without a route answers its service bindings, and no visitor', async () => {

@@ -13,7 +13,7 @@ import {
   putFolder,
   putObject,
 } from '../../../client/key-value/site-data.ts'
-import { siteLabel } from '../../../client/project/read-project.ts'
+import { dataLabel } from '../../../client/project/read-project.ts'
 import { atMost } from '../../../edge/semantics/body.ts'
 import { putBytesMax } from '../../../services/functions/api/objects.ts'
 import type { AccountOptions } from '../../open-chain.ts'
@@ -29,7 +29,7 @@ async function objectAt(
   typed: string | undefined,
   options: BucketOptions,
 ): Promise<ObjectRequest> {
-  const site = await siteLabel(typed)
+  const site = await dataLabel(typed, options)
   const [bucket = '', ...key] = path.split('/')
   return { ...(await requestFor(options)), site, bucket, key: key.join('/'), isPreview: options.preview }
 }

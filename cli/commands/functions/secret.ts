@@ -9,7 +9,7 @@ import {
   setSecrets,
 } from '../../../client/functions/site-secrets.ts'
 import type { NewSite } from '../../../client/names/site-for-secrets.ts'
-import { readProject, siteLabel } from '../../../client/project/read-project.ts'
+import { dataLabel, readProject } from '../../../client/project/read-project.ts'
 import { previewMark } from '../../../registry-contract/signed/site-secret.ts'
 import { parseSecretFile } from '../../../services/functions/api/secret-file.ts'
 import { askYesOrNo } from '../../cost-confirmation.ts'
@@ -63,7 +63,7 @@ export async function secretSet(
   typed: string | undefined,
   options: SecretOptions,
 ): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   const read = async (): Promise<string> =>
     process.stdin.isTTY ? promptSecret(`Value of ${key}: `) : (await readInput()).replace(/\r?\n$/, '')
   await setSecrets({ ...(await secretRequest(name, options)), values: { [key]: read } })
@@ -89,7 +89,7 @@ export async function secretImport(
   const values = Object.fromEntries(all.filter(([, value]) => value !== ''))
   const keys = Object.keys(values)
   if (keys.length === 0) throw new Fault('input/invalid', `${file} has no line such as API_KEY=value`)
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   await setSecrets({ ...(await secretRequest(name, options)), values })
   if (options.json) return printJson({ name, keys })
   createTerminal().line(`Within ten seconds, ${readersOf(name, options)} read ${keys.join(', ')} in env.`)
@@ -100,14 +100,14 @@ export async function secretRemove(
   typed: string | undefined,
   options: SecretOptions,
 ): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   await deleteSecret({ ...(await secretRequest(name, options)), key })
   if (options.json) printJson({ name, key })
   else createTerminal().line(`Within ten seconds, ${readersOf(name, options)} no longer have ${key}.`)
 }
 
 export async function secretList(typed: string | undefined, options: SecretOptions): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   const secrets = (await listSecrets(await secretRequest(name, options))).map(({ isPreview, ...secret }) => ({
     ...secret,
     key: isPreview ? previewMark + secret.key : secret.key,

@@ -13,7 +13,7 @@ import {
   listValues,
   putValue,
 } from '../../../client/key-value/site-data.ts'
-import { siteLabel } from '../../../client/project/read-project.ts'
+import { dataLabel } from '../../../client/project/read-project.ts'
 import { atMost } from '../../../edge/semantics/body.ts'
 import { valueBytesMax } from '../../../services/key-value/api/values.ts'
 import type { AccountOptions } from '../../open-chain.ts'
@@ -21,11 +21,11 @@ import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { timeText } from '../publish/publication-options.ts'
 
-type ValueOptions = AccountOptions & { readonly json: boolean }
+type ValueOptions = AccountOptions & { readonly json: boolean; readonly env?: string }
 
 export async function kvList(typed: string | undefined, options: ValueOptions & KeyRange): Promise<void> {
   const { prefix, after, limit } = options
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   const { keys, next } = await listValues({
     ...(await requestFor(options)),
     site: name,
@@ -47,14 +47,14 @@ export async function kvHome(
   typed: string | undefined,
   options: ValueOptions & { edge?: string },
 ): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   const found = await homeEdge({ ...(await requestFor(options)), site: name, edge: options.edge })
   if (options.json) printJson({ name, home: found.home ?? null, leaders: found.leaders })
   else createTerminal().line(homeText(name, found))
 }
 
 export async function kvGet(key: string, typed: string | undefined, options: ValueOptions): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   const value = Buffer.from(await getValue({ ...(await requestFor(options)), site: name, key }))
   if (options.json)
     return printJson({ name, key, text: fromUtf8(value) ?? null, base64: value.toString('base64') })
@@ -63,7 +63,7 @@ export async function kvGet(key: string, typed: string | undefined, options: Val
 }
 
 export async function kvPut(key: string, typed: string | undefined, options: ValueOptions): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   const value = await buffer(atMost(process.stdin, valueBytesMax)).catch(error => {
     if (!isFault(error, 'bytes/too-large')) throw error
     throw new Fault('bytes/too-large', `the value is larger than ${sizeText(valueBytesMax)}`, {
@@ -76,7 +76,7 @@ export async function kvPut(key: string, typed: string | undefined, options: Val
 }
 
 export async function kvDelete(key: string, typed: string | undefined, options: ValueOptions): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   await deleteValue({ ...(await requestFor(options)), site: name, key })
   if (options.json) printJson({ name, key })
   else createTerminal().line(`${name} has no key ${key} any more.`)

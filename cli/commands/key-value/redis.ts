@@ -3,7 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { recoverStore } from '../../../client/key-value/recover-store.ts'
 import { createRedisAccess, revokeRedisAccess } from '../../../client/keys/redis-passwords.ts'
-import { siteLabel } from '../../../client/project/read-project.ts'
+import { dataLabel } from '../../../client/project/read-project.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { chainRequestFor, requestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
@@ -15,10 +15,11 @@ interface RedisOptions extends AccountOptions {
   tls: boolean
   revoke: boolean
   recover: boolean
+  env?: string
 }
 
 export async function redis(typed: string | undefined, options: RedisOptions): Promise<void> {
-  const name = await siteLabel(typed)
+  const name = await dataLabel(typed, options)
   if (options.revoke) return await revoke(name, options)
   if (options.recover) return await recover(name, options)
   const { days, tls } = options
