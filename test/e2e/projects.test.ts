@@ -55,8 +55,9 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     })
 
   async function run(name: string, line: string): Promise<{ code: number | null; output: string }> {
+    const yes = / list\b/.test(line) ? [] : ['--yes']
     const cwd = join(shared.folder, name)
-    const { code, stdout, stderr } = await inxt([...line.split(' '), '--yes', '--data', shared.data], { cwd })
+    const { code, stdout, stderr } = await inxt([...line.split(' '), ...yes, '--data', shared.data], { cwd })
     return { code, output: stdout + stderr }
   }
 

@@ -61,7 +61,7 @@ export async function tryRoute(place: Place, route: RouteDefinition, caller: Cal
   const path = route.path
     .replace('<name>', name)
     .replace('<id>', '0'.repeat(32))
-    .replace(/\/(trial|migrations|file-keys)\/<root>/, `/$1/${place.cid}`)
+    .replace(/\/(trial|migrations|stores|file-keys)\/<root>/, `/$1/${place.cid}`)
   const headers = { ...(authorization && { authorization }), 'content-type': 'application/json' }
   for (;;) {
     const options = { method: route.method, headers, body, bytesMax: 2 ** 20, totalMs: 60_000 }
