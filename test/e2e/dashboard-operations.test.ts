@@ -275,6 +275,13 @@ describe('operations of the dashboard', () => {
     await perform('value.put', { ...stored, value: '50', shown })
     await assert.rejects(perform('value.put', { ...stored, value: '11', shown }), declined)
     assert.equal((await perform('value.get', stored)).text, '50')
+    const { digest } = await perform('value.get', stored)
+    const values = ['51', '52', '53', '54']
+    const saves = values.map(value => perform('value.put', { ...stored, value, shown: digest }))
+    const outcomes = await Promise.allSettled(saves)
+    const isSaved = (_: unknown, at: number) => outcomes[at]!.status === 'fulfilled'
+    assert.deepEqual(values.filter(isSaved), [(await perform('value.get', stored)).text])
+    for (const [at, save] of saves.entries()) if (!isSaved(save, at)) await assert.rejects(save, declined)
   })
 
   test('a folder does not replace a version that was published after its review', async () => {

@@ -21,7 +21,7 @@ import {
 } from '../../../client/key-value/sql/restore-database.ts'
 import { SiteDatabase } from '../../../client/key-value/sql/site-database.ts'
 import { readSql, writeSql } from '../../../client/key-value/sql/sql-files.ts'
-import { environmentLabel, readProject } from '../../../client/project/read-project.ts'
+import { chosenEnvironment, dataLabel, readProject } from '../../../client/project/read-project.ts'
 import { readWrangler } from '../../../client/project/wrangler-config.ts'
 import { databaseOptionsOf } from '../../../client/project/wrangler-databases.ts'
 import type { SqlValue } from '../../../services/key-value/api/database-operations.ts'
@@ -41,10 +41,6 @@ interface Options extends AccountOptions {
 
 type Typed = string | undefined
 
-/** The previews of every environment belong to the project's own site. */
-const siteOf = (typed: Typed, { env, preview }: Options): Promise<string> =>
-  environmentLabel(typed, preview ? undefined : env)
-
 async function withAccess<T>(
   typed: Typed,
   options: Options,
@@ -55,7 +51,7 @@ async function withAccess<T>(
     using local = openLocal()
     return await use(local)
   }
-  const site = await siteOf(typed, options)
+  const site = await dataLabel(typed, options)
   return await withDatabases(
     { ...(await requestFor(options)), site, isPreview: options.preview },
     use,
@@ -68,7 +64,7 @@ async function projectDatabases({ database, env }: Options): Promise<DatabaseOpt
   const root = resolve((await readProject()).root ?? '.')
   const { databases = {} } = databaseOptionsOf(
     root,
-    await readWrangler(root, { isBuilt: false, env: env ?? (await readProject()).env }),
+    await readWrangler(root, { isBuilt: false, env: chosenEnvironment(env) ?? (await readProject()).env }),
   )
   const meant = Object.entries(databases).filter(([binding, { name }]) =>
     [undefined, binding, name].includes(database),
@@ -170,7 +166,7 @@ export async function dbMigrate(
     },
   }
   const migrateLive = async () => {
-    const site = await siteOf(typed, options)
+    const site = await dataLabel(typed, options)
     const request = { ...(await requestFor(options)), site, isPreview: options.preview }
     return migrateDatabases({ ...request, dryRun, skipTrial }, plan)
   }
@@ -224,7 +220,7 @@ export async function dbDelete(typed: Typed, options: Options & { readonly yes?:
 }
 
 export async function dbRestore(typed: Typed, options: Options & { readonly to?: string }): Promise<void> {
-  const site = await siteOf(typed, options)
+  const site = await dataLabel(typed, options)
   const database = options.database && ((await projectDatabases(options))[0]?.name ?? options.database)
   const request = { ...(await requestFor(options)), site, database, isPreview: options.preview }
   const command = `inxt db restore ${site}${options.preview ? ' --preview' : ''} --to`
