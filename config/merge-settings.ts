@@ -3,7 +3,7 @@
 
 import { Fault } from '../base/fault.ts'
 import { type SettingName, type Settings, settingDefinitions } from './all-settings.ts'
-import { removedSettings, renamedSettings } from './earlier-releases/renamed-settings.ts'
+import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
 import { parseQuantity, rangeText, suffixesOf } from './units.ts'
 
@@ -34,7 +34,6 @@ export function settingsFrom(layers: readonly Layer[]): Settings {
     for (const [path, written] of flatten(values)) {
       // "version" is not a setting: it is the version of the file's format.
       if (path === 'version' && (written === 1 || written === '1')) continue
-      if (removedSettings.has(path)) continue
       const name = newNameOf(path) ?? path
       const value = normalize(name, written)
       const other = given.get(name) ?? path

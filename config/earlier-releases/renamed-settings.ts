@@ -1,4 +1,4 @@
-// Settings that were renamed or removed: a file, a preset or `--set` may still give them under the old name.
+// Settings that were renamed: a file, a preset or `--set` may still give them under the old name.
 
 import type { SettingName } from '../all-settings.ts'
 
@@ -43,6 +43,3 @@ export const renamedSettings = {
   'records.lifeMs': 'records.ttlMs',
   'records.survive': 'records.durability',
 } as const satisfies Record<string, SettingName>
-
-/** Ignored, so that an edge still starts with its file. */
-export const removedSettings: ReadonlySet<string> = new Set(['redis.evictionPolicy'])

@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
-import { namesKey, policyKey, policyPattern, reservedNamespace, valuesApi } from './api/values.ts'
+import { namesKey, reservedNamespace, valuesApi } from './api/values.ts'
 import { smallValueBytesMax } from './large-values.ts'
 import type { KeyValues } from './site-keys.ts'
 
@@ -41,8 +41,6 @@ export function createValueRoutes(
         await keys.delete(key)
         await caller.record('deletion', `deleted stored values of ${params.name}`)
       } else {
-        if (key === policyKey && !policyPattern.test(`${Buffer.from(value, 'base64')}`))
-          throw new Fault('input/invalid', `${key} must be an eviction policy of Redis, such as volatile-lru`)
         const listed = await keys.list({ prefix: key, after: '', countMax: 1 })
         const { metadata, expiresAt } = listed.keys.find(one => one.key === key) ?? {}
         await keys.put(key, Buffer.from(value, 'base64'), { metadata, expiresAt, replaces })

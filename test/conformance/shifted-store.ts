@@ -59,7 +59,7 @@ export class ShiftedStore implements Disposable {
   /** Replaces the engine by one that loads the log, and commits what its start has changed. */
   async start(): Promise<void> {
     this.engine?.close()
-    const settings = { label: 'shop', account: fixedAccount(1e7) }
+    const settings = { label: 'shop', account: fixedAccount(1e7), evictionPolicy: 'volatile-lru' }
     const options = { content: this.log, onChange() {}, onEnd() {} }
     this.engine = await this.#open(await this.#program(), settings, options)
     this.log.push(await this.engine.changes())

@@ -9,7 +9,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { mib } from '../../config/setting-definition.ts'
-import { policyKey, valueBytesMax } from '../../services/key-value/api/values.ts'
+import { valueBytesMax } from '../../services/key-value/api/values.ts'
 import { openTestStores, type TestStore } from '../../services/key-value/io/testing-stores.ts'
 import { type KeyValues, valueDigest } from '../../services/key-value/site-keys.ts'
 import { ProcessMemory } from '../../services/process-memory.ts'
@@ -37,8 +37,8 @@ async function countKept(keys: KeyValues): Promise<number> {
   return listed.keys.filter(({ metadata }) => metadata === expiring.metadata).length
 }
 
-function clientOf(stack: AsyncDisposableStack, { port }: TestStore, username = 'shop'): Redis {
-  const client = new Redis({ port, username, password: 'any' }).on('error', () => {})
+function clientOf(stack: AsyncDisposableStack, { port }: TestStore): Redis {
+  const client = new Redis({ port, username: 'shop', password: 'any' }).on('error', () => {})
   stack.defer(() => client.disconnect())
   return client
 }
@@ -46,11 +46,6 @@ function clientOf(stack: AsyncDisposableStack, { port }: TestStore, username = '
 async function cache(client: Redis, count: number): Promise<void> {
   for (let i = 0; i < count; i++) await client.set(`cached ${i}`, value, 'EX', 1000)
 }
-
-const declare = (edge: TestStore, policy: string): Promise<void> =>
-  edge
-    .keysOf('shop')
-    .put(policyKey, Buffer.from(`${policy}\n`), { metadata: undefined, expiresAt: undefined })
 
 /** Stops the leader of `shop`. Returns another edge when the store answers there. */
 async function failOver(edges: readonly TestStore[], storeBytesMax: number): Promise<TestStore> {
@@ -177,6 +172,7 @@ test('without memory, a large store stops growing and a further one is refused b
 describe('eviction', { skip: noRedis }, () => {
   const settings = {
     'redis.engine': redis,
+    'redis.evictionPolicy': 'volatile-lru',
     'functions.storeBytesMax': 6 * mib,
   }
 
@@ -184,7 +180,6 @@ describe('eviction', { skip: noRedis }, () => {
     await using stack = new AsyncDisposableStack()
     const edges = await openTestStores(stack, { edges: 3, settings })
     const keys = edges[0]!.keysOf('shop')
-    await declare(edges[0]!, 'volatile-lru')
     await fill(keys, 'before', 10)
     await cache(clientOf(stack, edges[0]!), 80)
     assert.equal(await fill(keys, 'after', 10), 10)
@@ -197,8 +192,9 @@ describe('eviction', { skip: noRedis }, () => {
 
   test('the first value of a function in a full cache is safe under any policy', async () => {
     await using stack = new AsyncDisposableStack()
-    const [edge] = await openTestStores(stack, { settings })
-    await declare(edge!, 'allkeys-lfu')
+    const [edge] = await openTestStores(stack, {
+      settings: { ...settings, 'redis.evictionPolicy': 'allkeys-lfu' },
+    })
     const client = clientOf(stack, edge!)
     await cache(client, 100)
     for (let i = 0; i < 100; i++) await client.set(`lasting ${i}`, value)
@@ -213,7 +209,7 @@ describe('eviction', { skip: noRedis }, () => {
     const edges = await openTestStores(stack, { edges: 3, settings })
     await cache(clientOf(stack, edges[0]!), 5)
     await edges[0]!.keysOf('shop').put('kept before', value, lasting)
-    await declare(edges[0]!, 'allkeys-lru')
+    for (const edge of edges) Object.assign(edge.settings, { 'redis.evictionPolicy': 'allkeys-lru' })
     // The new leader also keeps the five cached keys. Ten values and the engine's own data would fill 2 MiB.
     const survivor = await failOver(edges, 3 * mib)
     const client = clientOf(stack, survivor)
@@ -230,33 +226,16 @@ describe('eviction', { skip: noRedis }, () => {
       settings: { ...settings, 'functions.storeBytesMax': 2 * mib },
     })
     const client = clientOf(stack, edge!)
-    await client.set(policyKey, 'volatile-lru')
+    await client.ping()
     const count = await fill(edge!.keysOf('shop'), 'a')
     await cache(client, 40)
     assert.equal(await countKept(edge!.keysOf('shop')), count)
-  })
-
-  test('a policy holds only for the site that declares it, and while it does', async () => {
-    await using stack = new AsyncDisposableStack()
-    const [edge] = await openTestStores(stack, { settings })
-    const [shop, blog] = [clientOf(stack, edge!), clientOf(stack, edge!, 'blog')]
-    await shop.ping()
-    await fill(edge!.keysOf('shop'), 'a', 1)
-    await edge!.keysOf('shop').put('kept lasting', value, { ...expiring, expiresAt: undefined })
-    await declare(edge!, 'allkeys-random')
-    for (let i = 0; i < 150; i++) await shop.set(`lasting ${i}`, value)
-    assert.equal(await countKept(edge!.keysOf('shop')), 2)
-    await assert.rejects(cache(blog, 150), /OOM/)
-    assert.equal(await blog.exists('cached 0'), 1)
-    await shop.del(policyKey)
-    await assert.rejects(cache(shop, 150), /OOM/)
   })
 
   test('a site that fills the edge evicts no key of another', async () => {
     await using stack = new AsyncDisposableStack()
     const own = { ...settings, 'functions.diskBytesMax': 8 * mib }
     const [edge] = await openTestStores(stack, { settings: own, isPrivateNetwork: true })
-    await declare(edge!, 'volatile-lru')
     const client = clientOf(stack, edge!)
     await cache(client, 30)
     assert.ok((await fill(edge!.keysOf('blog'), 'a')) > 30)

@@ -14,9 +14,6 @@ export const storedKeyBytesMax = keyBytesMax + 128
 export const reservedNamespace = 'inxt.kv'
 /** Key of the namespaces that any version has used, one on each line. */
 export const namesKey = `${reservedNamespace}:namespaces`
-/** Key by which the owner of a site declares the keys of its Redis clients a cache. */
-export const policyKey = `${reservedNamespace}:maxmemory-policy`
-export const policyPattern = /^\s*(noeviction|volatile-ttl|(?:volatile|allkeys)-(?:lru|lfu|random))\s*$/
 
 const keyText = v.pipe(
   v.string(),

@@ -4,7 +4,6 @@
 // clients, and the limit in force is the site's own. In a store with both kinds, the edge evicts the clients' keys.
 
 import { isFault, withoutFault } from '../../../base/fault.ts'
-import { policyKey, policyPattern } from '../api/values.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type EngineClient, runInEngine } from './engine-keys.ts'
@@ -24,8 +23,9 @@ const fruitlessMs = 1000
 export class EngineLimit {
   readonly #client: EngineClient
   readonly #account: StoreAccount
+  readonly #policy: string
+  readonly #evictsAll: boolean
   readonly #kept: KeptKeys
-  #policy = 'noeviction'
   #usedBytes = 0
   /** Memory of the empty engine. */
   #baseBytes = 0
@@ -43,10 +43,12 @@ export class EngineLimit {
   #timer: NodeJS.Timeout | undefined
 
   /** `client` must be allowed to configure the engine. Writes of functions share it, which keeps both in order. */
-  constructor(client: EngineClient, account: StoreAccount) {
+  constructor(client: EngineClient, account: StoreAccount, policy: string) {
     this.#client = client
     this.#account = account
-    this.#kept = new KeptKeys(client)
+    this.#policy = policy
+    this.#evictsAll = policy.startsWith('allkeys')
+    this.#kept = new KeptKeys(client, this.#evictsAll)
   }
 
   async start(): Promise<void> {
@@ -103,13 +105,13 @@ export class EngineLimit {
       if (growth > 0 && this.#usedBytes + this.#pendingBytes + growth > this.#account.allowedBytes())
         throw this.#account.refuse()
     }
-    this.#hasWrittenEvictable ||= expiresAt !== undefined
+    this.#hasWrittenEvictable ||= this.#evictsAll || expiresAt !== undefined
     this.#pendingBytes += bytes
     try {
       const listing = this.#kept.commandsFor(key, expiresAt)
-      const [, result] = await Promise.all([this.#configure(), runInEngine(this.#client, request, listing)])
+      await Promise.all([this.#configure(), runInEngine(this.#client, request, listing)])
       this.#changedBytes += bytes
-      return result
+      return {}
     } catch (error) {
       throw isFault(error, 'store/full') ? this.#account.refuse() : error
     } finally {
@@ -163,22 +165,14 @@ export class EngineLimit {
   }
 
   async #measure(): Promise<void> {
-    const [declared, reply] = await Promise.all([
-      this.#client.send<Buffer>(['GETRANGE', policyKey, '0', '63']).catch(withoutFault),
-      this.#client.send<Buffer>(['INFO', 'memory', 'keyspace', 'errorstats']),
-    ])
-    this.#policy = policyPattern.exec(`${declared}`)?.[1] ?? 'noeviction'
-    this.#kept.follow(this.#policy)
-    // Functions may have written values that only this policy covers.
-    this.#hasWrittenEvictable ||= this.#kept.evictsAll
-    const info = `${reply}`
+    const info = `${await this.#client.send<Buffer>(['INFO', 'memory', 'keyspace', 'errorstats'])}`
     const field = (name: string): number =>
       Number(new RegExp(`^${name}:\\D*(\\d+)`, 'm').exec(info)?.[1] ?? 0)
     const bufferedBytes = field('mem_clients_normal') + field('mem_total_replication_buffers')
     this.#baseBytes = field('used_memory_startup')
     this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferedBytes)
     this.#changedBytes = 0
-    const lines = this.#kept.evictsAll ? /^db(\d+):/gm : /^db(\d+):keys=\d+,expires=[1-9]/gm
+    const lines = this.#evictsAll ? /^db(\d+):/gm : /^db(\d+):keys=\d+,expires=[1-9]/gm
     this.#evictable = [...info.matchAll(lines)].map(([, database]) => database!)
     this.#account.setUsed(this.#usedBytes)
     if (field('errorstat_OOM') > this.#oomErrors) this.#account.refuse()

@@ -2,9 +2,8 @@
 //
 // Both are ordinary keys of database 0, so a sorted set beside their metadata lists the former, scored by expiry. Its
 // member "" says that the list is complete. A store that no Redis client has used needs no list: it evicts nothing.
-// Values without an expiry are listed only once the store has had an `allkeys-*` policy.
+// Values without an expiry are listed only once a leader has had an `allkeys-*` policy.
 
-import { withoutFault } from '../../../base/fault.ts'
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
 
@@ -76,26 +75,17 @@ export class KeptKeys {
   isComplete = false
   /** Whether the list has had a key since the engine started. */
   hasKeys = false
-  /** Whether keys of Redis clients need no expiry to be evicted. */
-  evictsAll = false
   readonly #send: EngineClient['send']
   readonly #cursors = new Map<string, string>()
-  #listsAll = false
+  readonly #evictsAll: boolean
+  #listsAll: boolean
   #isListing = false
   #hasBegun = false
 
-  constructor({ send }: EngineClient) {
+  /** With `evictsAll`, keys of Redis clients need no expiry to be evicted. */
+  constructor({ send }: EngineClient, evictsAll: boolean) {
     this.#send = send
-  }
-
-  /** Extends the list if the policy covers more keys. After a failure, nothing is evicted until the next start. */
-  follow(policy: string): void {
-    this.evictsAll = policy.startsWith('allkeys')
-    if (!this.evictsAll || this.#listsAll) return
-    const hadBegun = this.#hasBegun
-    this.#listsAll = true
-    this.isComplete = this.#hasBegun = false
-    if (hadBegun) this.begin(true).catch(withoutFault)
+    this.#evictsAll = this.#listsAll = evictsAll
   }
 
   async load(): Promise<void> {
@@ -103,9 +93,11 @@ export class KeptKeys {
     if (`${type}` !== 'zset') return
     const commands = inMetadataDatabase(['ZSCORE', listKey, ''], ['ZCARD', listKey])
     const [, mark, count] = await Promise.all(commands.map(this.#send))
-    // The policy may change again, and the next leader trusts the mark.
-    this.#listsAll = Number(`${mark}`) === Number(marks.all)
-    this.isComplete = this.#hasBegun = this.#isListing = mark !== null
+    const coversAll = Number(`${mark}`) === Number(marks.all)
+    // The next leader may have another policy, and trusts the mark.
+    this.#listsAll ||= coversAll
+    this.#isListing = mark !== null
+    this.isComplete = this.#hasBegun = this.#listsAll ? coversAll : this.#isListing
     this.hasKeys = Number(count) > Number(this.#isListing)
   }
 
@@ -113,14 +105,13 @@ export class KeptKeys {
   async begin(mayHaveKeys: boolean): Promise<void> {
     if (this.#hasBegun) return
     this.#hasBegun = this.#isListing = true
-    const listsAll = this.#listsAll
     for (let cursor = '0'; mayHaveKeys; mayHaveKeys = cursor !== '0') {
-      const args = [cursor, `${listsAll}`]
+      const args = [cursor, `${this.#listsAll}`]
       const [next, count] = await this.#send<[Buffer, number]>(['EVAL', adoptScript, '0', ...args])
       this.hasKeys ||= count > 0
       cursor = `${next}`
     }
-    this.isComplete ||= listsAll === this.#listsAll
+    this.isComplete = true
   }
 
   /** Returns the commands that belong in the transaction of a function's write. */
@@ -153,7 +144,13 @@ export class KeptKeys {
     for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes; )
       for (const [database, ends] of emptyEnds) {
         const cursor = this.#cursors.get(database) ?? '0'
-        const args = [database, cursor, `${wantedBytes - freedBytes}`, `${this.evictsAll}`, `${this.hasKeys}`]
+        const args = [
+          database,
+          cursor,
+          `${wantedBytes - freedBytes}`,
+          `${this.#evictsAll}`,
+          `${this.hasKeys}`,
+        ]
         const [next, bytes] = await this.#send<[Buffer, number]>(['EVAL', evictScript, '0', ...args])
         this.#cursors.set(database, `${next}`)
         emptyEnds.set(database, bytes > 0 ? 0 : ends + Number(`${next}` === '0'))

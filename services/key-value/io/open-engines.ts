@@ -60,7 +60,7 @@ export function openEngines(
       release()
       options.onEnd(why)
     }
-    return startRedis(program, account, { ...options, onEnd })
+    return startRedis(settings, program, account, { ...options, onEnd })
   }
   return {
     format: async () => (await installed())?.format ?? embeddedFormat,
@@ -84,13 +84,15 @@ export function openEngines(
 }
 
 async function startRedis(
+  settings: Settings,
   program: EngineProgram,
   account: StoreAccount,
   { space, ...options }: EngineOptions,
 ) {
   // Only an edge with an engine needs the client library.
   const { RedisEngine } = await import('./redis-engine.ts')
-  return RedisEngine.open(program, { label: labelOfSpace(space), account }, options)
+  const own = { label: labelOfSpace(space), account, evictionPolicy: settings['redis.evictionPolicy'] }
+  return RedisEngine.open(program, own, options)
 }
 
 /** Repeats a failed self-test in the background, so that an engine that hangs delays only the first callers. */
@@ -144,7 +146,7 @@ export async function workingEngine(settings: Settings): Promise<WorkingEngine> 
     throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is not an executable`)
   const account = fixedAccount(settings['functions.storeBytesMax'])
   const { promise: cleanedUp, resolve } = Promise.withResolvers<string>()
-  const probe = await startRedis(program, account, {
+  const probe = await startRedis(settings, program, account, {
     space: 'trial',
     content: [],
     onChange() {},

@@ -19,6 +19,7 @@ import { ReplicationStream } from './replication-stream.ts'
 export interface RedisSettings {
   readonly label: string
   readonly account: StoreAccount
+  readonly evictionPolicy: string
 }
 
 interface Parts {
@@ -50,7 +51,7 @@ export class RedisEngine implements Engine {
   /** `onEnd` is called in any case, when the process and its folder are gone. Fault net/unreachable. */
   static async open(
     program: EngineProgram,
-    { label, account }: RedisSettings,
+    { label, account, evictionPolicy }: RedisSettings,
     { content, onChange, onEnd }: Omit<EngineOptions, 'space'>,
   ): Promise<RedisEngine> {
     let folder: string | undefined
@@ -71,7 +72,7 @@ export class RedisEngine implements Engine {
       void process.ended.then(end)
       const timer = setTimeout(process.kill, startMsMax * Math.max(1, account.bytesMax / startBytes))
       const parts = await takeOver(process, folder, onChange).finally(() => clearTimeout(timer))
-      const limit = new EngineLimit(parts.control, account)
+      const limit = new EngineLimit(parts.control, account, evictionPolicy)
       await limit.start()
       return new RedisEngine(parts, limit)
     } catch (cause) {
