@@ -17,6 +17,8 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { readRights } from '../access/rights.ts'
 import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
+import { RuleFiles } from '../proxy/origin-settings.ts'
+import { readLiveVersion } from '../publish/read-live-version.ts'
 import { confirmWeakening } from '../rules/keep-protection.ts'
 import { addedRecords } from './added-records.ts'
 import { admissionOf, admit, nameServersFor } from './admit-edges.ts'
@@ -25,7 +27,7 @@ import { requireOwnSite } from './change-records.ts'
 import { type RecordChange, recordChangeOf, unconfirmedWarnings } from './change-zone.ts'
 import { certificatesBeforeMove } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
-import type { EarlyCertificate } from './early-certificates.ts'
+import { type EarlyCertificate, sitesByName } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
 import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
@@ -283,8 +285,9 @@ export async function moveStepsOf(
   }
 }
 
-function siteOwners(session: DomainSession): SiteOwners {
+function siteOwners(session: DomainSession, request: ImportRequest): SiteOwners {
   return {
+    readRules: site => readLiveVersion({ ...request, site }, RuleFiles.read),
     read: async label => readRights(await session.chain(), label),
     mayShow: label =>
       requireOwnSite(session, label).then(
@@ -306,6 +309,7 @@ async function planFor(
   const named = imported.sets.flatMap(({ type, entries }) => (type === 'SITE' ? entries[0]!.data : []))
   for (const site of new Set(named)) await requireOwnSite(session, site)
   const addresses = (await listEdges(await session.chain())).flatMap(edge => edge.addresses)
+  const shown = sitesByName(domain, zone.log.recordSets())
   return planImport(imported, {
     domain,
     token: claim.token,
@@ -315,14 +319,14 @@ async function planFor(
     ca: request.caFile === undefined ? undefined : await readTextFile(request.caFile),
     isEdge: server => addresses.includes(server) || server.endsWith(`.${network.suffix}`),
     isExact,
-    place: site => placeOriginSite(site, siteOwners(session)),
+    place: site => placeOriginSite(site, siteOwners(session, request), shown),
   })
 }
 
 async function publishOrigins(session: DomainSession, sites: readonly PlacedSite[], request: ImportRequest) {
   if (sites.length === 0) return
   await publishOriginSites(sites, request)
-  await requireShowable(sites, holderOf((await session.claim()).claim), siteOwners(session))
+  await requireShowable(sites, holderOf((await session.claim()).claim), siteOwners(session, request))
 }
 
 function serversToAsk(domain: string, parent: Parent, { from }: ImportRequest): ListenAddress[] {

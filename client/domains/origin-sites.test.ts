@@ -28,8 +28,17 @@ test('60 hosts on 12 servers become 12 sites, whose labels stay the same', () =>
   assert.equal(new Set(sites.map(({ label }) => label)).size, 12)
   for (let i = 0; i < 60; i++) assert.equal(origins[`h${i}`], `https://198.51.100.${i % 12}`)
   assert.match(sites[0]!.label, /^example-com-[0-9a-f]{8}$/)
-  assert.equal(plan(lines.slice(12, 13)).sites[0]!.label, sites[0]!.label)
-  assert.notEqual(plan(lines, { scheme: 'http' }).sites[0]!.label, sites[0]!.label)
+  assert.equal(
+    plan(lines.toReversed()).sites.find(({ names }) => names.includes('h0'))!.label,
+    sites[0]!.label,
+  )
+  assert.equal(plan(lines.slice(12, 13)).sites[0]!.fingerprint, sites[0]!.fingerprint)
+  assert.notEqual(plan(lines, { scheme: 'http' }).sites[0]!.fingerprint, sites[0]!.fingerprint)
+})
+
+test('a label says nothing about the origin', () => {
+  const { label } = plan(['a A 198.51.100.1!']).sites[0]!
+  assert.equal(plan(['a A 198.51.100.2!'], { scheme: 'http' }).sites[0]!.label, label)
 })
 
 test('aliases lead to a server, and never back to the edges', () => {
@@ -56,7 +65,7 @@ test('aliases lead to a server, and never back to the edges', () => {
 
 test('several addresses are used round-robin, and verified for the host', () => {
   const { files } = plan(['a A 198.51.100.2!', 'a A 198.51.100.1!']).sites[0]!
-  assert.equal(files.get('_redirects'), '/* https://198.51.100.1/:splat 200!\n')
+  assert.equal(files.get('_redirects')!.replace(/^#.*\n/, ''), '/* https://198.51.100.1/:splat 200!\n')
   assert.deepEqual(parseProxyFile(files.get('_proxy.json')!).errors, [])
   assert.deepEqual(JSON.parse(files.get('_proxy.json')!).origins, {
     'https://198.51.100.1': { fallbacks: ['https://198.51.100.2'], balance: true, tlsName: 'visitor' },

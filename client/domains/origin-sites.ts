@@ -8,7 +8,10 @@ import { hostOf } from './guard-domain.ts'
 import { namesWithoutServer } from './provider-records.ts'
 
 export interface OriginSite {
+  /** Name of a new site. Names are public on an open network, so it must not depend on the origins. */
   readonly label: string
+  /** Hash of the origins and their CA. A comment in `_redirects` has it, and outlasts the owner's changes. */
+  readonly fingerprint: string
   /** Origin URLs, used round-robin. */
   readonly origins: readonly string[]
   /** Names in the zone that serve the site. */
@@ -42,6 +45,9 @@ const aliasesMax = 8
 /** One origin and up to seven fallbacks. */
 const serversMax = 8
 const webPorts = ['80', '443']
+
+const hashOf = (...words: string[]): string =>
+  createHash('sha256').update(words.join(' ')).digest('hex').slice(0, 8)
 
 /** The same zone and options give the same labels. Fault input/invalid. */
 export function planOriginSites(zone: ProxiedZone): OriginPlan {
@@ -84,11 +90,12 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
       ...(origins.length > 1 && { fallbacks: origins.slice(1), balance: true }),
       ...(scheme === 'https' && { tlsName: 'visitor', ca }),
     })
-    const hash = createHash('sha256')
-      .update([token, ...origins, ca ?? ''].join(' '))
-      .digest('hex')
-    const label = `${domain.slice(0, 40)}-${hash.slice(0, 8)}`.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')
-    return { label, origins, names: group.map(({ name }) => name), files }
+    const names = group.map(({ name }) => name)
+    const hash = hashOf(token, 'host', names.toSorted()[0]!)
+    const label = `${domain.slice(0, 40)}-${hash}`.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')
+    const fingerprint = hashOf(token, ...origins, ca ?? '')
+    const redirects = `# inxt domain import ${fingerprint}\n${files.get('_redirects')}`
+    return { label, fingerprint, origins, names, files: new Map(files).set('_redirects', redirects) }
   })
   return { sites, warnings }
 }

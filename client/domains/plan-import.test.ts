@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { test } from 'node:test'
+import { rootCertificates } from 'node:tls'
+import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { removeImpliedRecord } from '../../resolver/changes/implied-records.ts'
 import { entryLine } from '../../resolver/changes/record-sets.ts'
 import { edited, logWith } from '../../resolver/changes/testing-changes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { challengeAlias } from '../../resolver/zone/acme-challenges.ts'
+import { proxySiteFiles } from '../proxy/proxy-site.ts'
 import { addedRecords } from './added-records.ts'
 import { zoneFileOf } from './export-zone.ts'
 import { type ImportChoices, planImport } from './plan-import.ts'
@@ -20,7 +24,18 @@ const read = (text: string) =>
   )
 
 /** The domain belongs to `0xteam`, and `0xme` imports. `names` has the owner of each registered label. */
-const ownersOf = (names: Record<string, string>): SiteOwners => ({
+const ownersOf = (
+  names: Record<string, string>,
+  files = proxySiteFiles({ origin: 'https://198.51.100.1' }),
+): SiteOwners => ({
+  readRules: async () => ({
+    textOf: name => files.get(name),
+    settings: {
+      origins: parseRedirects(files.get('_redirects')!).redirects.origins,
+      rules: files.get('_proxy.json')!,
+      isEditable: true,
+    },
+  }),
   read: async label => ({
     isFree: !(label in names),
     record: { owner: names[label] ?? '', contenthash: published },
@@ -39,7 +54,7 @@ async function plan(text: string, names: Record<string, string> = {}, more: Part
     proxied: 'origin',
     ca: undefined,
     isEdge: () => false,
-    place: site => placeOriginSite(site, ownersOf(names)),
+    place: site => placeOriginSite(site, ownersOf(names), new Map()),
     ...more,
   })
   const sets = (await edited(await logWith(), result.edit)).recordSets().filter(({ type }) => type !== 'SOA')
@@ -55,6 +70,43 @@ test('a repeated import keeps the sites that exist, and says which are new', asy
   const again = await plan(text, { [one!]: '0xteam' })
   assert.deepEqual(again.lines, first.lines)
   assert.match(again.changed.join('\n'), /^a, c: the site .* is kept\nthe new site .* forwards b to/m)
+})
+
+/** Imports into a zone whose host `b` shows the site `label`, which has these files. */
+function planAgain(text: string, label: string, files: ReadonlyMap<string, string>, ca?: string) {
+  const owners = ownersOf({ [label]: '0xteam' }, files)
+  return plan(text, {}, { ca, place: site => placeOriginSite(site, owners, new Map([['b', label]])) })
+}
+
+test('hosts keep their site if another host joins them, or if its owner has moved the origin', async () => {
+  const { label, files } = (await plan('b A 198.51.100.1!')).origins[0]!
+  const joined = await planAgain('a A 198.51.100.1!\nb A 198.51.100.1!', label, files)
+  assert.deepEqual(joined.lines, [`a 300 SITE ${label}`, `b 300 SITE ${label}`])
+  const moved = new Map([...files].map(([name, text]) => [name, text.replace('100.1', '100.9')]))
+  const stale = await planAgain('b A 198.51.100.1!', label, moved)
+  const current = await planAgain('b A 198.51.100.9!', label, moved)
+  for (const { origins } of [stale, current])
+    assert.deepEqual([origins[0]!.label, origins[0]!.isPublished], [label, true])
+  assert.match(stale.changed.join(), /replaced https:..198.51.100.1 with https:..198.51.100.9/)
+})
+
+test('another address, a further address or another CA gets a new site', async () => {
+  const text = 'b A 198.51.100.1!'
+  const { label, files } = (await plan(text)).origins[0]!
+  for (const { origins } of [
+    await planAgain('b A 198.51.100.2!', label, files),
+    await planAgain(`${text}\nb A 198.51.100.2!`, label, files),
+    await planAgain(text, label, files, rootCertificates[0]),
+  ])
+    assert.deepEqual([origins[0]!.label, origins[0]!.isPublished], [`${label}-2`, false])
+})
+
+test('a site that 0.9.0 named after its origin is kept until the export has another one', async () => {
+  const hash = createHash('sha256').update('token https://198.51.100.1 ').digest('hex')
+  const label = `example-com-${hash.slice(0, 8)}`
+  const moved = proxySiteFiles({ origin: 'https://198.51.100.9' })
+  assert.deepEqual((await planAgain('b A 198.51.100.1!', label, moved)).lines, [`b 300 SITE ${label}`])
+  assert.equal((await planAgain('b A 198.51.100.2!', label, moved)).origins[0]!.isPublished, false)
 })
 
 test('an exact import keeps the SOA record, and implies no site then or after a later import', async () => {

@@ -170,7 +170,12 @@ function targetsOf(sets: readonly RecordSet[], name: string): string {
   return own.flatMap(({ entries }) => entries.map(({ data }) => data)).join(', ')
 }
 
-function forwardingText({ label, names, origins, isPublished }: PlacedSite): string {
+function forwardingText({ label, names, origins, isPublished, liveOrigins = [] }: PlacedSite): string {
+  if (isPublished && !liveOrigins.some(origin => origins.includes(origin)))
+    return (
+      `${names.join(', ')}: the site ${label} is kept, but its owner has replaced ` +
+      `${origins.join(' and ')} with ${liveOrigins.join(' and ') || 'files'}`
+    )
   return isPublished
     ? `${names.join(', ')}: the site ${label}, which an earlier import made for ${origins.join(' and ')}, is kept`
     : `the new site ${label} forwards ${names.join(', ')} to ${origins.join(' and ')}`
