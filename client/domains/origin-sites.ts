@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, type Name, parseName } from '../../resolver/wire/name.ts'
-import { proxySiteFiles } from '../proxy/proxy-site.ts'
+import { importComment, proxySiteFiles } from '../proxy/proxy-site.ts'
 import { hostOf } from './guard-domain.ts'
 import { namesWithoutServer } from './provider-records.ts'
 
@@ -94,7 +94,7 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
     const hash = hashOf(token, 'host', names.toSorted()[0]!)
     const label = `${domain.slice(0, 40)}-${hash}`.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')
     const fingerprint = hashOf(token, ...origins, ca ?? '')
-    const redirects = `# inxt domain import ${fingerprint}\n${files.get('_redirects')}`
+    const redirects = `${importComment}${fingerprint}\n${files.get('_redirects')}`
     return { label, fingerprint, origins, names, files: new Map(files).set('_redirects', redirects) }
   })
   return { sites, warnings }

@@ -7,6 +7,7 @@ import type { SiteRights } from '../access/rights.ts'
 import { addressesOf } from '../network/network-profile.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import type { RuleFiles } from '../proxy/origin-settings.ts'
+import { importComment } from '../proxy/proxy-site.ts'
 import { publishRuleFiles } from '../proxy/publish-rule-files.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { SessionOptions } from '../publish/publication-session.ts'
@@ -76,7 +77,7 @@ function isMadeFor(site: OriginSite, live: Pick<RuleFiles, 'settings' | 'textOf'
   }
   const { origins, rules } = live.settings
   return (
-    !!live.textOf('_redirects')?.includes(`import ${site.fingerprint}`) ||
+    !!live.textOf('_redirects')?.includes(importComment + site.fingerprint) ||
     serversOf(origins, rules) === serversOf(site.origins.slice(0, 1), site.files.get(proxyFileName))
   )
 }

@@ -26,6 +26,9 @@ export interface ProxySite {
   readonly concurrency?: number | undefined
 }
 
+/** Precedes a hash of an imported origin in `_redirects`. Such a file stays private, whatever it forwards to later. */
+export const importComment = '# inxt domain import '
+
 /** Tunnels and applications have no address. A loopback address names another server at each edge. */
 export const isRemote = (origin: string): boolean =>
   /^https?:\/\/(?!127\.|localhost(:|$)|\[::1\])/.test(URL.parse(origin)?.origin ?? '')

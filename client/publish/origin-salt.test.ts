@@ -56,6 +56,12 @@ test('a folder rebuilds its version, with or without a salt', async t => {
   await importVersion(folder, root, { readLiveRedirects: async () => text })
 })
 
+test('the hash of an imported origin gets a salt, also after a move to a tunnel', async t => {
+  const text = '# inxt domain import 0123abcd\n/* tunnel:home 200!'
+  const { guess, publishOn } = await prepare(t, new Map([['_redirects', text]]))
+  assert.notEqual((await publishOn('owner')).root, guess)
+})
+
 test('a site that has no address to hide keeps the CID of its files', async t => {
   for (const rule of [
     '/a https://example.com/ 301',

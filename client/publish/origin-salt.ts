@@ -7,7 +7,7 @@ import { createHmac } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import { type FolderScan, generatedFile, replaceFiles, textOf } from '../../content/io/scan-folder.ts'
 import { applicationIn, parseRedirects, redirectsBytesMax, tunnelIn } from '../../edge/sites/redirects.ts'
-import { isRemote } from '../proxy/proxy-site.ts'
+import { importComment, isRemote } from '../proxy/proxy-site.ts'
 
 const saltLine = /^# inxt salt [0-9a-f]{32}$/m
 
@@ -21,7 +21,8 @@ export async function withOriginSalt(
   readLive?: () => Promise<string | undefined>,
 ): Promise<FolderScan> {
   const text = (await textOf(scan, '_redirects')) ?? ''
-  if (saltLine.test(text) || !parseRedirects(text).redirects.origins.some(hasAddress)) return scan
+  const isTelling = text.includes(importComment) || parseRedirects(text).redirects.origins.some(hasAddress)
+  if (saltLine.test(text) || !isTelling) return scan
   const own = createHmac('sha256', await readSecret()).update(`salt ${text}`)
   const line = (await readLive?.())?.match(saltLine)?.[0] ?? `# inxt salt ${own.digest('hex').slice(0, 32)}`
   const salted = utf8(`${text}\n${line}\n`)

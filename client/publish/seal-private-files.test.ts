@@ -65,6 +65,11 @@ test('a public site needs no key, also with redirects, headers and rules that hi
     assert.deepEqual(await sealedPathsOf(files, open), [], JSON.stringify(files))
 })
 
+test('the hash of an imported origin stays encrypted after a move to a tunnel', async () => {
+  const _redirects = '# inxt domain import 0123abcd\n/* tunnel:home 200!'
+  assert.deepEqual(await sealedPathsOf({ _redirects }, open), ['_proxy.json', '_redirects'])
+})
+
 test('an open network gets origins and protected files only encrypted', async () => {
   const proxied = { ...pages, _redirects: '/api/* https://api.example.com/:splat?appid=KEY 200' }
   assert.deepEqual(await sealedPathsOf(proxied, open), ['_proxy.json', '_redirects'])

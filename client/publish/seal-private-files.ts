@@ -41,6 +41,7 @@ import { failurePageName, ruleFiles } from '../../edge/sites/rule-files.ts'
 import { smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { applicationFile } from '../../services/hosting/application.ts'
+import { importComment } from '../proxy/proxy-site.ts'
 import { withOriginSalt } from './origin-salt.ts'
 
 export interface PrivateFiles {
@@ -187,10 +188,12 @@ async function findProtectedFiles(
   // The files of an application are for its machines, and have their own encryption.
   const served = scan.files.has(applicationFile) ? [] : [...scan.files.keys()]
   const hidden = served.filter(path => isLeft(path) && files.has(path)).sort()
-  const { redirects } = parseRedirects((await textOf(scan, '_redirects')) ?? '')
+  const text = (await textOf(scan, '_redirects')) ?? ''
+  const { redirects } = parseRedirects(text)
   const origins = [...redirects.origins, ...Object.keys(settings?.origins ?? {})]
   const isPrivate =
     hidden.length > 0 ||
+    text.includes(importComment) ||
     origins.some(origin => (applicationIn(origin) ?? tunnelIn(origin)) === undefined) ||
     redirects.rules.some(({ proxiedTo, to }) => proxiedTo && to.some(({ text }) => text.includes('?'))) ||
     access.some(({ allow = [] }) => allow.some(visitor => typeof visitor !== 'string'))
