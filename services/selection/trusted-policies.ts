@@ -9,7 +9,7 @@ import type { Network } from '../live-network.ts'
 import type { EdgeKeys, SiteTrust } from '../trust/site-trust.ts'
 import type { SitePolicies } from './edge-policies.ts'
 
-export type Trust = Pick<SiteTrust, 'listOf' | 'keysOf' | 'inheritedKeys' | 'onChange'>
+export type Trust = Pick<SiteTrust, 'isIntact' | 'listOf' | 'keysOf' | 'inheritedKeys' | 'onChange'>
 
 const noPolicy = parseEdgePolicy('')
 
@@ -50,7 +50,7 @@ export class TrustedPolicies {
 
   /** Returns undefined if every edge may serve the site. A version that is not read yet counts as not static. */
   keysOf(label: string): EdgeKeys | undefined {
-    if (this.hasList(label)) return this.#trust.keysOf(label)
+    if (this.hasList(label) || !this.#trust.isIntact()) return this.#trust.keysOf(label)
     if (!this.#hasInherited()) return undefined
     const isOpen = this.#files.known(label)?.isStatic && !this.#needs.some(isNeededBy => isNeededBy(label))
     return isOpen ? undefined : this.#trust.keysOf(label)

@@ -26,6 +26,7 @@ const savedFile = v.object({
   isFinal: v.boolean(),
 })
 
+export const inheritedFile = 'inherited-trust.json'
 const askedMax = 15
 const retryMs = 2000
 const roundsMax = 30
@@ -36,7 +37,7 @@ export async function openInheritedTrust(
   onChange: (before: ReadonlySet<string>) => void,
 ): Promise<InheritedTrust> {
   const { peers, registry, sites } = host
-  const file = await host.openStateFile('inherited-trust.json', {
+  const file = await host.openStateFile(inheritedFile, {
     parse: json => (v.is(savedFile, json) ? [json] : undefined),
     text: (): string => JSON.stringify({ version: 1, edges: [...keys], names: [...names], isFinal }),
   })
@@ -44,8 +45,11 @@ export async function openInheritedTrust(
   const [saved] = file.restored
   const names = new Set(saved?.names ?? Array.from(registry.names(), one => `${one.label} ${one.owner}`))
   const registered = names.size === 0 ? [] : peers.registered().map(({ peerKey }) => peerKey)
-  let keys: ReadonlySet<string> = new Set(saved?.edges ?? registered)
-  let isFinal = saved?.isFinal ?? keys.size === 0
+  // Today's edges may include strangers, so a lost file trusts nobody until other edges have replaced it.
+  const isLost = host.damage.has(inheritedFile)
+  const own = new Set(isLost ? registered : (saved?.edges ?? registered))
+  let keys: ReadonlySet<string> = isLost ? new Set() : own
+  let isFinal = !isLost && (saved?.isFinal ?? keys.size === 0)
   if (saved === undefined) file.write()
 
   const ask = openJsonRequests(peers.channel, host.log, {
@@ -54,9 +58,11 @@ export async function openInheritedTrust(
     response: v.object({ edges: keyList, isFinal: v.boolean() }),
     bytesMax: 1024 * 1024,
     timeoutMs: 5000,
-    answer: () => ({ edges: [...keys], isFinal }),
+    answer() {
+      host.damage.requireIntact(inheritedFile, 'the edges of older sites')
+      return { edges: [...keys], isFinal }
+    },
   })
-  const own = keys
   let rounds = 0
   const compare = async (): Promise<void> => {
     if (isFinal || !peers.registered().some(({ peer }) => peer === peers.self)) return
@@ -70,12 +76,14 @@ export async function openInheritedTrust(
     )
     // Edges that start together must not outvote those that know.
     const known = agreedKeys(own, final, asked.length - open.length)
+    if (isLost && known === undefined) return
     const before = keys
     const next = known ?? agreedKeys(own, open, asked.length) ?? keys
     if (next.symmetricDifference(keys).size > 0) keys = next
     isFinal = known !== undefined || ++rounds === roundsMax
     if (isFinal || keys !== before) file.write()
     if (keys !== before) onChange(before)
+    if (isLost) await file.saved().then(() => host.damage.resolve(inheritedFile), withoutFault)
   }
   host.every(() => (isFinal ? idleMs : retryMs), 'comparing the edges of older sites', compare)
   return { keys: () => keys, isOlder: label => names.has(`${label} ${sites.ownerOf(label)}`) }

@@ -8,7 +8,7 @@ import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import type { Verdict } from '../statement-table.ts'
 import { type TrustList, trustList, trustText } from './api.ts'
-import { type InheritedTrust, openInheritedTrust } from './inherited-trust.ts'
+import { type InheritedTrust, inheritedFile, openInheritedTrust } from './inherited-trust.ts'
 
 export type EdgeKeys = ReadonlySet<string>
 
@@ -44,11 +44,17 @@ export class SiteTrust {
         trust.#changed([label], before ? trust.#keysIn(before) : trust.#inherited.keys())
       },
     })
+    if (!trust.isIntact()) trust.#announceRepair()
     return trust
   }
 
   private constructor(host: BaseHost) {
     this.#host = host
+  }
+
+  /** While a file is damaged, a site that seems to need no trusted edges may have some. */
+  isIntact(): boolean {
+    return this.#lists.isIntact() && !this.#host.damage.has(inheritedFile)
   }
 
   /** After a sale with the data, the seller's list counts until the buyer has signed one. */
@@ -82,6 +88,7 @@ export class SiteTrust {
     this.#lists.requireIntact()
     const list = this.listOf(label)
     if (list !== undefined) return { list }
+    this.#host.damage.requireIntact(inheritedFile, 'the edges of older sites')
     return this.#inherited.isOlder(label) ? { inherited: [...this.#inherited.keys()] } : {}
   }
 
@@ -104,6 +111,22 @@ export class SiteTrust {
   requireSigned(label: string, list: TrustList): void {
     if (signerOfText(trustText(this.#host.networkId, label, list), list.signature) !== list.by)
       throw new Fault('access/denied', 'the signature of the list is not valid for this site and network')
+  }
+
+  #announceRepair(): void {
+    let isDamaged = true
+    this.#host.every(
+      () => (isDamaged ? 1000 : 3_600_000),
+      'awaiting the lists of trusted edges',
+      async () => {
+        if (!isDamaged || !this.isIntact()) return
+        isDamaged = false
+        this.#changed(
+          Array.from(this.#host.registry.names(), ({ label }) => label),
+          nobody,
+        )
+      },
+    )
   }
 
   #judge(label: string, list: TrustList, known: TrustList | undefined): Verdict {
