@@ -12,6 +12,7 @@ import { refuseEmpty } from '../operations/optional-lists.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { type NearestEdge, readServices, type ServicesQuery } from './edge-requests.ts'
 import { scriptPrefix } from './keep-registered.ts'
+import { refusePrivateIfOpen } from './refuse-private.ts'
 import { openRegistrar } from './registered-services.ts'
 import { type Registrar, readerQuery, type ServiceKind } from './registrar.ts'
 
@@ -54,6 +55,7 @@ export async function openFor(request: Omit<OfferRequest, 'port'>): Promise<Open
   const { network, allow } = request
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
+  if (allow !== undefined) await refusePrivateIfOpen(network)
   if (allow !== undefined) await warnOfOutdatedEdges(request, 'The service may be public there.')
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }

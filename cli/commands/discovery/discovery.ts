@@ -6,6 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { openMachineKey } from '../../../client/discovery/machine-key.ts'
 import { admitKey } from '../../../client/discovery/owner-permission.ts'
+import { refusePrivateIfOpen } from '../../../client/discovery/refuse-private.ts'
 import { networkOf } from '../../../client/discovery/registration-steps.ts'
 import { serviceFolder } from '../../../client/discovery/settings-folder.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
@@ -74,6 +75,7 @@ export async function discoveryEnable(typed: string, options: DiscoveryOptions):
   const terminal = options.json ? quiet : createTerminal()
   const session = sessionOptions(options, network, terminal)
   const allow = options.allow.includes('all') ? [] : options.allow.map(networkOf)
+  if (allow.length > 0) await refusePrivateIfOpen(network)
   const admission = await admitKey(siteOf(domain), proxy.key, session)
   await change(proxy, domains => [
     ...domains.filter(other => other.domain !== domain),
