@@ -133,6 +133,7 @@ export class StatementExchange {
 
   async answer(request: StatementRequest, from: string): Promise<StatementResponse> {
     const { table, clock } = this.#options
+    const isShared = (row: Row): boolean => table.isFor(row, from)
     switch (request.ask) {
       case 'compare': {
         const damaged = table.damagedKinds()
@@ -144,12 +145,14 @@ export class StatementExchange {
           ...(this.#isStarting && { isStarting: true }),
         }
       }
-      case 'list':
-        return { ids: request.buckets.flatMap(one => table.index.idsIn(one)) }
+      case 'list': {
+        const ids = request.buckets.flatMap(one => table.index.idsIn(one))
+        return { ids: ids.filter(one => isShared(table.index.get(one)!)) }
+      }
       case 'give':
-        return batchOf(request.ids.flatMap(one => table.index.get(one) ?? []))
+        return batchOf(request.ids.flatMap(one => table.index.get(one) ?? []).filter(isShared))
       case 'name':
-        return batchOf(table.rowsOf(request.kind, request.label).slice(0, batchMax))
+        return batchOf(table.rowsOf(request.kind, request.label).filter(isShared).slice(0, batchMax))
       case 'take': {
         const added = await this.#addAll(request.rows.filter(() => this.#limiter.take(from, clock.now())))
         if (added.length > 0) this.#send(added, from).catch(this.#options.onBug)
@@ -229,8 +232,11 @@ export class StatementExchange {
   }
 
   async #send(sent: readonly Sent[], from?: string): Promise<void> {
-    const { ask, random } = this.#options
-    const send = ({ peer }: Peer) => ask(peer, { ask: 'take', rows: sent }).catch(withoutFault)
+    const { ask, random, table } = this.#options
+    const send = async ({ peer }: Peer): Promise<void> => {
+      const rows = sent.filter(([kind, label, statement]) => table.isFor({ kind, label, statement }, peer))
+      if (rows.length > 0) await ask(peer, { ask: 'take', rows }).catch(withoutFault)
+    }
     const others = this.#others().filter(({ peer }) => peer !== from)
     await Promise.all(sample(random, others, receiversMax).map(send))
   }

@@ -28,6 +28,8 @@ export interface StatementKind<S> {
   judge(label: string, statement: S, known: S | undefined): Verdict
   /** Returns false for a statement that will never count again. */
   isNeeded(label: string, statement: S): boolean
+  /** Whether the edge `peer` may get the statement. Default: every edge may. */
+  isFor?(label: string, statement: S, peer: string): boolean
   onAdded?(label: string, statement: S, replaced?: S): void
   /** Called for a valid, new statement of another edge that does not fit into the table. */
   onNoRoom?(label: string, statement: S): void
@@ -188,6 +190,10 @@ class KindRows<S> implements Statements<S> {
     return [...(this.#names.get(label)?.values() ?? [])]
   }
 
+  isFor({ label, statement }: Pick<Row, 'label' | 'statement'>, peer: string): boolean {
+    return this.#kind.isFor?.(label, statement as S, peer) ?? true
+  }
+
   labels(): string[] {
     return [...this.#names.keys()]
   }
@@ -311,7 +317,10 @@ export class StatementTable {
   readonly #options: TableOptions
   readonly #kinds = new Map<
     string,
-    Pick<KindRows<unknown>, 'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent' | 'isIntact' | 'files'>
+    Pick<
+      KindRows<unknown>,
+      'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent' | 'isIntact' | 'files' | 'isFor'
+    >
   >()
 
   constructor(options: TableOptions) {
@@ -355,6 +364,10 @@ export class StatementTable {
 
   rowsOf(kind: string, label: string): Row[] {
     return this.#kinds.get(kind)?.rowsOf(label) ?? []
+  }
+
+  isFor(row: Omit<Row, 'id' | 'text'>, peer: string): boolean {
+    return this.#kinds.get(row.kind)?.isFor(row, peer) === true
   }
 
   *prune(): Generator<void, void> {

@@ -1,13 +1,24 @@
 import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { Fault } from '../base/fault.ts'
+import { DamageFault } from '../base/io/damaged-files.ts'
 import { eventually } from '../base/io/eventually.ts'
+import { openStateFile } from '../base/io/state-file.ts'
+import type { SiteRule } from '../edge/rules/site-rule.ts'
 import { callRoute } from '../edge/testing-routes.ts'
+import { domainHash, tokenOf } from '../registry-contract/names/domain-claims.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
+import { ruleChangeText } from '../registry-contract/signed/rule-change.ts'
 import { signerOfText, signText } from '../registry-contract/signed/signed-text.ts'
+import { DomainServers } from '../services/domains/domain-servers.ts'
 import { admittedOnOpenNetwork } from '../services/domains/zone-admission.ts'
+import type { Host } from '../services/host.ts'
+import { RuleStore } from '../services/rules/rules.ts'
 import { TrustedPolicies } from '../services/selection/trusted-policies.ts'
-import { TestNetwork } from '../services/testing-host.ts'
+import { type TestEdgeOptions, TestNetwork } from '../services/testing-host.ts'
 import { type TrustList, trustApi, trustText } from '../services/trust/api.ts'
 import { agreedKeys } from '../services/trust/inherited-trust.ts'
 import { SiteTrust } from '../services/trust/site-trust.ts'
@@ -23,14 +34,19 @@ function setUp() {
   const numbersOf = (keys: Iterable<string> | undefined) =>
     keys && [...keyOf].flatMap(([number, key]) => (new Set(keys).has(key) ? number : [])).join('')
   /** Registers an edge whose release has no lists. */
-  const register = (number: number) => {
-    const host = network.start(number)
+  const register = (number: number, options?: TestEdgeOptions) => {
+    const host = network.start(number, options)
     keyOf.set(number, host.peers.registered().find(({ peer }) => peer === host.peers.self)!.peerKey)
     return host
   }
-  async function start(number: number) {
+  /** With `folder`, the inherited edges are in a real file, and damage is recorded. */
+  async function start(number: number, folder?: string, prepare?: (host: Host) => void) {
     if (network.isAlive(TestNetwork.peerOf(number))) await network.stop(number)
-    const host = register(number)
+    const host = register(number, folder === undefined ? {} : { folder })
+    if (folder !== undefined)
+      host.openStateFile = (name, codec) =>
+        openStateFile(join(folder, name), { ...codec, damage: host.damage }, host.log)
+    prepare?.(host)
     host.registry.names = () =>
       Array.from(network.owners, ([label, owner]) => ({ label, owner }) as NameEntry).values()
     host.access.require = async (key, action, label) => {
@@ -155,3 +171,112 @@ test('DNS leaves a static site on all edges, and limits one that needs trust', a
   assert.equal(serving(), '3')
   assert.equal(policies.add('shop', undefined), policies.add('shop', undefined))
 })
+
+type Edge = Awaited<ReturnType<ReturnType<typeof setUp>['start']>>
+
+/** Claims example.com for the site. Returns a function that lists the edges behind its name servers. */
+function nameServersAt(network: TestNetwork, { host, trust }: Edge): () => string {
+  const token = tokenOf(domainHash('example.com')!, owner)
+  network.claims = [{ name: 'example.com', owner, site: '0x01', token } as (typeof network.claims)[number]]
+  const edges = host.registry.edges()
+  Object.assign(host.registry, { labelOf: () => 'shop', edges: () => edges })
+  const logs = { onChange() {}, all: () => [], find() {} }
+  const servers = new DomainServers(host, logs as never, trust)
+  trust.onChange(() => servers.trustChanged())
+  const behind = (side: string) => servers.behind(`${token}.${side}.ns.${host.settings['edge.suffix']}`)!
+  return () => [...new Set(['a', 'b'].flatMap(behind).map(address => address.at(-1)))].sort().join('')
+}
+
+test('only trusted edges are name servers of an unsigned domain, unless all of them have left', async () => {
+  const { network, start, sign } = setUp()
+  const [edge] = [await start(1), await start(2), await start(3)]
+  network.owners.set('shop', owner)
+  const nameServers = nameServersAt(network, edge)
+  assert.equal(nameServers(), '123', 'without a list')
+  const list = sign([1, 3])
+  await edge.send(list)
+  assert.equal(nameServers(), '13')
+  const registered = edge.host.peers.registered()
+  edge.host.peers.registered = () => registered.filter(({ peerKey }) => !list.edges.includes(peerKey))
+  Object.assign(edge.host.registry, { edges: edge.host.peers.registered })
+  assert.equal(nameServers(), '123')
+})
+
+test('only trusted edges get a rule that admits by a secret, and all edges get the others', async () => {
+  const { network, start, sign, until } = setUp()
+  const withRules = async (number: number) => {
+    const edge = await start(number)
+    edge.host.sites.onChange = () => {}
+    const store = await RuleStore.open(edge.host, edge.trust)
+    return {
+      ...edge,
+      store,
+      ids: () =>
+        store
+          .changesOf('shop')
+          .map(({ id }) => id[0])
+          .join(''),
+    }
+  }
+  const [first, second, stranger] = [await withRules(1), await withRules(2), await withRules(3)]
+  network.owners.set('shop', owner)
+  await first.send(sign([1, 2]))
+  const rules: Record<string, SiteRule> = {
+    a: { action: 'allow', when: { headers: [{ name: 'x-key', value: 'sesame' }] } },
+    b: { action: 'allow', when: { queries: [{ name: 'key', value: 'sesame' }] } },
+    c: { action: 'allow', when: { paths: ['/open'] } },
+    d: { action: 'block', when: { headers: [{ name: 'referer' }] } },
+  }
+  for (const [id, rule] of Object.entries(rules)) {
+    const change = { id: id.repeat(8), at: network.clock.now() + 1, summary: 'a rule', rule }
+    const signature = signText(ownerKey, ruleChangeText('test', 'shop', change))
+    await first.store.add('shop', { ...change, by: owner, signature })
+  }
+  assert.deepEqual([second.ids(), stranger.ids()], ['abcd', 'cd'])
+  const newcomer = await withRules(4)
+  await network.pass(60_000, 500)
+  assert.deepEqual([stranger.ids(), newcomer.ids()], ['cd', 'cd'])
+  await first.send(sign([1, 4]))
+  await until(() => newcomer.ids() === 'abcd')
+  assert.equal(stranger.ids(), 'cd')
+})
+
+for (const file of ['statements/trust.json', 'inherited-trust.json'])
+  test(`with a damaged ${file}, an edge trusts nobody until the others have repaired it`, async t => {
+    const { network, register, start, sign, until, numbersOf } = setUp()
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-trust-'))
+    t.after(async () => {
+      await network.stop(2)
+      await rm(folder, { recursive: true })
+    })
+    network.owners.set('shop', owner)
+    for (const number of [1, 2]) register(number)
+    const [first] = [await start(1), await start(2, folder)]
+    await network.pass(70_000, 500)
+    await start(3)
+    await network.pass(10_000, 500)
+    await network.stop(2)
+    const isOfLists = file.startsWith('statements/')
+    // The lists of a test host are in memory. This edge misses one, as if its file had been set aside.
+    if (isOfLists) await first.send(sign([1]))
+    else await writeFile(join(folder, file), '{"version":1,"edg')
+    for (const number of [1, 3]) await network.stop(number)
+
+    let edge!: Edge
+    for (const when of ['at the first start', 'after a restart']) {
+      edge = await start(2, folder, host => isOfLists && host.damage.mark(file, 'it is empty'))
+      await network.pass(70_000, 500)
+      assert.equal(edge.trusted(), '', when)
+      assert.throws(() => edge.trust.describe('shop'), DamageFault)
+    }
+    const files = { known: () => ({ root: '', policy: undefined, isStatic: false }) }
+    const policies = new TrustedPolicies(edge.trust, files, edge.host.peers.registered as never)
+    const nameServers = nameServersAt(network, edge)
+    assert.deepEqual([numbersOf(policies.keysOf('shop')), nameServers()], ['', ''])
+
+    for (const number of [1, 3]) await start(number)
+    const trusted = isOfLists ? '1' : '12'
+    await until(() => nameServers() === trusted)
+    assert.deepEqual([numbersOf(policies.keysOf('shop')), edge.host.damage.list()], [trusted, []])
+    assert.equal((await start(2, folder)).trusted(), trusted, 'after a restart')
+  })

@@ -1,24 +1,44 @@
 // Finds out which name servers the owner of a domain enters at its registrar.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { isPublicName } from '../../base/name-server-pair.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
+import {
+  type NameServer,
+  nameServersOf,
+  needsNoToken,
+  trustedServers,
+} from '../../registry-contract/names/name-servers.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import { labelOf } from '../edges/account-lists.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 type Chain = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
 
 /** `admitted` is the list of the domain's log. Faults of the chain. */
 export async function nameServersToEnter(
-  chain: Chain,
+  chain: OpenChain,
   claim: ClaimEntry,
   edges: readonly RegisteredEdge[],
   admitted?: readonly string[],
 ): Promise<NameServer[]> {
   const { suffix } = chain.addresses
   const { isTrusted } = await standingOf(chain, claim)
+  // Below a public suffix, the edges decide who is behind the names. Otherwise the owner enters addresses.
+  if (!isPublicName(suffix) && !isPrivateNetwork(chain.addresses))
+    admitted ??= trustedServers(await trustedBy(chain, claim), edges)
   return nameServersOf(claim, edges, { suffix, isTrusted, admitted })
+}
+
+/** Edges of an earlier release have no lists. */
+async function trustedBy(chain: OpenChain, { site }: ClaimEntry): Promise<readonly string[]> {
+  const [label, { readTrust }] = await Promise.all([labelOf(chain, site), import('../trust/read-trust.ts')])
+  return label === undefined
+    ? []
+    : ((await readTrust(chain, chain.edges, label).catch(withoutFault))?.keys ?? [])
 }
 
 /** Returns the closest domain above `domain` that the team of a private network has added. */

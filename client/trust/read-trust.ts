@@ -3,7 +3,7 @@
 import { setTimeout } from 'node:timers/promises'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Scope } from '../../registry-contract/signed/access-rules.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -12,7 +12,6 @@ import { readRights, type SiteRights, scopesOf } from '../access/rights.ts'
 import { graceMs, withGrace } from '../domains/ask-with-grace.ts'
 import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
-import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface Trust {
@@ -29,7 +28,7 @@ const timeoutMs = 5000
 /** Returns undefined if the owner has yet to choose. Faults: edge/failed, net/unreachable, chain/*. */
 export async function readTrust(
   chain: OpenChain,
-  edges: readonly NetworkEdge[],
+  edges: readonly EdgeEndpoint[],
   name: string,
 ): Promise<Trust | undefined> {
   const rights = await readRights(chain, name)

@@ -9,6 +9,7 @@ import type { ServiceContext } from '../../services/edge-context.ts'
 import { HealthChecks } from '../../services/health/health-checks.ts'
 import type { BaseHost } from '../../services/host.ts'
 import { openPayments, type PaymentPart } from '../../services/payments/payments.ts'
+import { isPass } from '../../services/rules/api.ts'
 import { RuleStore } from '../../services/rules/rules.ts'
 import { type Admission, openAdmission } from '../../services/selection/admitted-edges.ts'
 import { SiteTrust } from '../../services/trust/site-trust.ts'
@@ -56,11 +57,11 @@ export async function openEarlyServices(context: ServiceContext, core: Needs): P
   // The zones and name servers of domains follow.
   trust?.onChange(core.network.changed)
   const admission = openAdmission(context, core, payments.prices, trust)
-  const siteRules = await RuleStore.open(host)
-  const hasPassword = (label: string): boolean =>
-    siteRules.inForce(label).some(({ rule }) => rule.action === 'password')
-  const passwordsChanged = admission.trusted?.addNeed(hasPassword)
-  siteRules.onChange((labels = []) => passwordsChanged?.(() => labels))
+  const siteRules = await RuleStore.open(host, trust)
+  const hasSecret = (label: string): boolean =>
+    siteRules.inForce(label).some(one => one.rule.action === 'password' || isPass(one))
+  const secretsChanged = admission.trusted?.addNeed(hasSecret)
+  siteRules.onChange((labels = []) => secretsChanged?.(() => labels))
   const checks = await HealthChecks.open(host)
   core.targets.readFrom(() => checks.list())
   const discovery = await openDiscovery(host, isUnpaid, checks)

@@ -65,6 +65,23 @@ export function nameServersOf(
   return pairOf(suffix, isTrusted && admitted === undefined ? undefined : claim.token, able)
 }
 
+/**
+ * Returns the `admitted` of an unsigned domain whose site trusts these keys. If none of them can be a name server, all
+ * edges answer, so that the domain's mail does not end with its site.
+ */
+export function trustedServers(
+  keys: readonly string[],
+  edges: readonly Omit<NameServerEdge, 'addresses'>[],
+): readonly string[] | undefined {
+  return atUsualPort(edges).some(({ peerKey }) => keys.includes(peerKey)) ? keys : undefined
+}
+
+/** A devnet has no edge at the usual port, so all of its edges count. */
+function atUsualPort<Edge extends { readonly dnsPort: number }>(edges: readonly Edge[]): readonly Edge[] {
+  const usual = edges.filter(edge => edge.dnsPort === dnsPort)
+  return usual.length > 0 ? usual : edges
+}
+
 /** Returns the pair below the suffix, with the addresses that it has while all `edges` are alive. */
 export function pairOf(
   suffix: string,
@@ -86,11 +103,7 @@ export function serversBelowDomain(
   { name, token }: Pick<ClaimEntry, 'name' | 'token'>,
   edges: readonly NameServerEdge[],
 ): NameServer[] {
-  // A devnet has no edge at the usual port, so all of its edges count.
-  const usual = edges.filter(edge => edge.dnsPort === dnsPort)
-  const addresses = new Map(
-    (usual.length > 0 ? usual : edges).map(({ peerKey, addresses }) => [peerKey, addresses]),
-  )
+  const addresses = new Map(atUsualPort(edges).map(({ peerKey, addresses }) => [peerKey, addresses]))
   return rendezvous(name, [...addresses.keys()], countMax).map((peerKey, i) => ({
     host: `ns${i + 1}.${token}.${name}`,
     addresses: addresses.get(peerKey)!,

@@ -1,15 +1,22 @@
 // The name servers of claims as this edge sees them: which ones an owner must enter, and where they lead.
 
 import { LRUCache } from 'lru-cache'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 import { isServerOfSuffix, pairHosts, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
-import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
+import {
+  type NameServer,
+  nameServersOf,
+  needsNoToken,
+  trustedServers,
+} from '../../registry-contract/names/name-servers.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { BaseHost } from '../host.ts'
+import type { SiteTrust } from '../trust/site-trust.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { withAddresses } from './claimed-domains.ts'
 import { hostText } from './confirm-claims.ts'
+import { admittedOnOpenNetwork } from './zone-admission.ts'
 
 const keptClaimsMax = 10_000
 
@@ -17,12 +24,21 @@ export class DomainServers {
   readonly #host: BaseHost
   readonly #logs: ChangeLogs
   readonly #addresses: () => ReadonlySet<string>
+  readonly #trust: SiteTrust | undefined
+  readonly #forgetIfChainChanged: () => void
   readonly #ring
   /** Choosing the servers of a claim hashes every edge, and anybody can ask for those of many claims. */
   readonly #chosen
   #admitted: ReadonlyMap<string, readonly string[]> | undefined
 
-  constructor(host: BaseHost, logs: ChangeLogs) {
+  /** A private network has no `trust`. */
+  constructor(host: BaseHost, logs: ChangeLogs, trust?: SiteTrust) {
+    this.#trust = trust
+    this.#forgetIfChainChanged = memoizePair(
+      () => host.registry.claims(),
+      () => host.registry.edges(),
+      () => this.trustChanged(),
+    )
     this.#host = host
     this.#logs = logs
     this.#addresses = memoize(
@@ -95,11 +111,16 @@ export class DomainServers {
 
   /** Returns the same map until an owner admits other edges. */
   admittedByToken(): ReadonlyMap<string, readonly string[]> {
+    if (this.#trust) this.#forgetIfChainChanged()
     if (this.#admitted !== undefined) return this.#admitted
     const admitted = new Map<string, readonly string[]>()
     for (const log of this.#logs.all()) {
       const listed = this.#logs.admittedBy(log)
       if (listed !== undefined) admitted.set(tokenOfLog(log.id), listed)
+    }
+    for (const { name, owner, token } of this.#trust ? this.#host.registry.claims() : []) {
+      const listed = this.#admittedOf({ domain: name, owner })
+      if (listed !== undefined) admitted.set(token, listed)
     }
     return (this.#admitted = admitted)
   }
@@ -123,8 +144,15 @@ export class DomainServers {
     return this.#host.settings['edge.suffix']
   }
 
-  #admittedOf(claimant: Claimant): readonly string[] | undefined {
-    return this.#logs.admittedBy(this.#logs.get(claimant))
+  /** A name server can get a certificate for the domain, so an unsigned zone needs trusted ones too. */
+  #admittedOf(id: Claimant): readonly string[] | undefined {
+    const log = this.#logs.find(id)
+    if (log?.settings.edges !== undefined || !this.#trust) return log && this.#logs.admittedBy(log)
+    const keys = admittedOnOpenNetwork(
+      this.#host,
+      this.#trust,
+    )({ id: { ...id, network: this.#host.networkId }, settings: {} })
+    return this.#trust.isIntact() ? trustedServers(keys, this.#host.peers.registered()) : keys
   }
 }
 

@@ -132,7 +132,7 @@ export async function openDomains(
     },
   })
   const resolver = new RecordResolver(lookup)
-  const servers = new DomainServers(host, logs)
+  const servers = new DomainServers(host, logs, trust)
   trust?.onChange(() => servers.trustChanged())
   const confirmation: Confirmation = {
     suffix,

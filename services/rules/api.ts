@@ -148,3 +148,15 @@ export const isInForce = (
   { rule }: { readonly rule?: Pick<SiteRule, 'expiresAt'> | undefined },
   now: number,
 ): boolean => rule !== undefined && now < (rule.expiresAt ?? Number.POSITIVE_INFINITY)
+
+/**
+ * Whether a rule admits whoever knows a header field or a query parameter. On an open network, only trusted edges get
+ * such a rule. An edge that lacks it is stricter, so it is safe to withhold.
+ */
+export function isPass({
+  rule,
+}: {
+  readonly rule?: (Pick<SiteRule, 'when'> & { action: string }) | undefined
+}): boolean {
+  return rule?.action === 'allow' && (rule.when?.headers ?? rule.when?.queries) !== undefined
+}

@@ -1,15 +1,18 @@
 // The rules that are in force for each site at this edge. docs/decisions/0071 has the reasons.
 
 import { LRUCache } from 'lru-cache'
+import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import { keepsOut, type SiteRule } from '../../edge/rules/site-rule.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
 import type { BaseHost } from '../host.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
-import { isInForce, type RuleChange } from './api.ts'
+import type { SiteTrust } from '../trust/site-trust.ts'
+import { isInForce, isPass, type RuleChange } from './api.ts'
 import { FirstComparison } from './first-comparison.ts'
 import { type AnyChange, isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 import { MissingRules } from './missing-rules.ts'
@@ -49,9 +52,10 @@ export class RuleStore {
   #date: number
   onPassword = async (_label: string): Promise<unknown> => undefined
 
-  static async open(host: BaseHost): Promise<RuleStore> {
+  /** A private network has no `trust`. */
+  static async open(host: BaseHost, trust?: Pick<SiteTrust, 'keysOf'>): Promise<RuleStore> {
     const store = new RuleStore(host)
-    await store.#open()
+    await store.#open(trust)
     return store
   }
 
@@ -61,13 +65,15 @@ export class RuleStore {
     this.#first = new FirstComparison(host, edge => this.#statements.compareWith(edge))
   }
 
-  async #open(): Promise<void> {
+  async #open(trust: Pick<SiteTrust, 'keysOf'> | undefined): Promise<void> {
     this.#statements = await this.#host.statements.open({
       ...ruleKind(this.#host, {
         changesOf: label => this.changesOf(label),
         now: () => this.now(),
         onEarly: (label, change) => this.#early.set(change.signature, [label, change]),
       }),
+      isFor: (label, change, peer) =>
+        !trust || !isPass(change) || trust.keysOf(label).has(`0x${toHex(publicKeyOf(peer))}`),
       isCurrent: () => this.#first.isDone && this.#missing.isEmpty,
       onNoRoom: (label, change) => this.#noteMissing(label, change),
       onAdded: (label, { id, rule }) => {
