@@ -17,12 +17,13 @@ import {
   signInTestRoot,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
-import { type RuleChange, ruleApi } from '../../services/rules/api.ts'
+import { isPass, type RuleChange, ruleApi } from '../../services/rules/api.ts'
 import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import { ignoresRules, type MissingFeature, outdatedEdges, refuseOutdated } from '../edges/edge-features.ts'
 import { reportIncomplete } from '../edges/incomplete-list.ts'
+import { listEdges } from '../edges/registry-from-edges.ts'
 import { deadFault, type EdgeReport, edgeReports, isDead, requireLive } from '../edges/status.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -115,8 +116,14 @@ export class RuleEdges implements AsyncDisposable {
       this.#reports.flatMap(one => (one.status ? ask(one).catch(asFault) : [])),
     )
     if (this.#stored.size === 0 && fault) throw fault
+    // The pass of a former member is in force, although most edges cannot report it.
+    const hasPass = !this.isPrivate && [...this.#stored.values()].flat().some(isPass)
+    const trusted = hasPass ? await this.#trusted().catch(withoutFault) : undefined
+    const atTrusted = trusted?.reports.flatMap(({ edge }) => this.#stored.get(edge) ?? []) ?? []
+    const passes = new Set(atTrusted.filter(isPass).map(one => JSON.stringify(one)))
     const isAuthentic = (change: RuleChange): boolean =>
       this.isPrivate ||
+      (isPass(change) && passes.has(JSON.stringify(change))) ||
       (this.rights.refusal(change.by, 'manage') === undefined &&
         signerOfText(ruleChangeText(holder.network, name, change), change.signature) === change.by)
     return {
@@ -211,12 +218,16 @@ export class RuleEdges implements AsyncDisposable {
       timeoutMs,
     }
     const query = { share: warn && ('partners' as const) }
+    const { keys, reports = this.#reports } = isPass(change) && !this.isPrivate ? await this.#trusted() : {}
     const warnings = new Set<string>()
     const faults = new Map<string, Fault>()
     const sendTo = async (report: EdgeReport): Promise<void> => {
       const { edge } = report
       const answer = await this.#unlessDead(report, () =>
-        callEdge(this.#channel.encrypted(edge), ruleApi.change, { ...call, query }),
+        callEdge(this.#channel.encrypted({ ...edge, ...(keys && { keys }) }), ruleApi.change, {
+          ...call,
+          query,
+        }),
       )
       // An edge may refuse a repeated change whose signer has left since.
       const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
@@ -226,7 +237,6 @@ export class RuleEdges implements AsyncDisposable {
       for (const warning of withdrawalWarnings(this.#site.name, { left, unreached, readers }))
         warnings.add(warning)
     }
-    const reports = this.#reports
     await Promise.all(reports.map(sendTo))
     for (const warning of warnings) warn?.(warning)
     const confirmed = addressesOf(reports).filter(address => !faults.has(address))
@@ -247,6 +257,18 @@ export class RuleEdges implements AsyncDisposable {
       `${count} confirmed ${what}. These did not:${faultLines(faults)}`,
       change.rule ? {} : { hint },
     )
+  }
+
+  /** Faults: net/unreachable, and those of `trustedKeys`. */
+  async #trusted(): Promise<{ keys: readonly string[]; reports: readonly EdgeReport[] }> {
+    const { chain, edges, name } = this.#site
+    const keys = (await (await import('../trust/require-trust.ts')).trustedKeys(chain, edges, name))!
+    const registered = (await listEdges(chain)).filter(({ peerKey }) => keys.includes(peerKey))
+    const reports = this.#reports.filter(({ edge }) =>
+      registered.some(one => one.addresses[0] === edge.address),
+    )
+    if (reports.length > 0) return { keys, reports }
+    throw new Fault('net/unreachable', `no edge that ${name} trusts is available`)
   }
 
   async #unlessDead<T>({ edge, status }: EdgeReport, call: () => Promise<T>): Promise<T | Fault> {

@@ -7,7 +7,7 @@ import { requireEncodable } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
 import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
-import { isInForce, type RuleChange } from '../../services/rules/api.ts'
+import { isInForce, isPass, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import type { TrustChoice } from '../trust/choose-edges.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
@@ -153,10 +153,16 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       const lines = [`These requests would skip ${skipped} of ${name}:`, describeRule(rule).when]
       await confirmWeakening(request, lines, yesHint)
     }
-    if (!edges.isPrivate && same === undefined && hasSecretException(rule)) {
-      const lines = ['The operator of every edge can read the exception of this rule, and then pass it.']
-      await confirmWeakening(request, lines, `Use a password or --except-address instead. ${yesHint}`)
-    }
+    if (!edges.isPrivate && same === undefined && hasSecretException(rule))
+      throw new Fault(
+        'input/invalid',
+        'the operator of every edge could read this exception, and pass the rule',
+        {
+          hint: 'Leave it out, and add an allow rule with --header or --query. Only trusted edges get that.',
+        },
+      )
+    if (!edges.isPrivate && isPass({ rule }))
+      await (await import('../trust/require-trust.ts')).requireTrust(chain, request, name)
     const site = { chain, edges: request.network.edges, name, contenthash: edges.rights.record.contenthash }
     if (same === undefined) await requireNothingPublic(site, rule)
     if (same === undefined) await confirmClosedIngresses(request, name, rule)

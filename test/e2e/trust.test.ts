@@ -63,6 +63,18 @@ describe('trusted edges', { skip: openNetworkMissing() }, () => {
     await requireNothingAt(network, late)
   })
 
+  test('a secret that opens a rule goes only to trusted edges, and private services are refused', async () => {
+    const add = (...words: string[]) => publisher.run(['rule', 'add', ...words, '--path', '/staff', '--yes'])
+    await assert.rejects(add('plain', 'block', '--except-header', 'X-Key: sesame'), /every edge could read/)
+    await assert.rejects(add('plain', 'allow', '--header', 'X-Key: sesame'), /needs a list of trusted edges/)
+    const { edges } = JSON.parse(await add(privateSite, 'allow', '--header', 'X-Key: sesame', '--json'))
+    const trusted = network.operators.slice(0, 2).map(({ plan }) => plan.address)
+    assert.deepEqual(edges.sort(), trusted.sort())
+    assert.match(await publisher.run(['rule', 'list', privateSite]), /sesame/)
+    const service = 'service register nas --type nas --port 7000 --under lab.plain --allow 192.0.2.1'
+    await assert.rejects(publisher.run(service.split(' ')), /cannot keep services private/)
+  })
+
   test('the secrets, data and domain move to the edges of a new list', async () => {
     const [first, , late] = network.operators
     const count = await untilCounted(network, first!, privateHosts[0]!)
