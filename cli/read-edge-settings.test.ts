@@ -7,7 +7,7 @@ import { silentLog } from '../base/io/log.ts'
 import { edgeSettings } from '../client/server/edge-settings.ts'
 import { mib } from '../config/setting-definition.ts'
 import { noteEarlierRelease } from '../daemon/earlier-releases/note-data-folder.ts'
-import { markFolder } from '../services/io/folder-format.ts'
+import { writeFormatMark } from '../services/io/folder-format.ts'
 
 const folders = [
   ['a new edge', undefined, 2 * mib],
@@ -27,7 +27,7 @@ for (const [edge, format, expected] of folders)
     for (const start of ['first start', 'second start']) {
       assert.equal(await limitWith('functions.storeBytesMax=2MiB'), expected, start)
       await noteEarlierRelease(data, silentLog)
-      await markFolder(data, silentLog)
+      await writeFormatMark(data)
     }
     assert.equal(await limitWith(), 500 * mib)
     assert.equal(await limitWith('functions.storeBytesMax=2MiB', 'functions.databaseBytesMax=9MiB'), 9 * mib)

@@ -127,7 +127,7 @@ describe('docs', () => {
       const text = readFileSync(join(root, page), 'utf8')
       const folders = [
         'base|config|resolver|edge|content|overlay|registry-contract|daemon|local-resolver',
-        'services|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
+        'services|migrations|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
       ].join('|')
       for (const [, path] of text.matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+\\.\\w+)\``, 'g'))) {
         if (!existsSync(join(root, path!))) problems.push(`${page}: ${path}`)

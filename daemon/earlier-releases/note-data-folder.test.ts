@@ -12,7 +12,7 @@ import {
   readEarlierRelease,
   writeEarlierRelease,
 } from '../../services/io/earlier-releases/folder-note.ts'
-import { isNewFolder, markFolder } from '../../services/io/folder-format.ts'
+import { isNewFolder, writeFormatMark } from '../../services/io/folder-format.ts'
 import { noteEarlierRelease } from './note-data-folder.ts'
 
 for (const kind of [...damageKinds, 'a deletion'] as const)
@@ -23,7 +23,7 @@ for (const kind of [...damageKinds, 'a deletion'] as const)
     const harm = (file: string) => (kind === 'a deletion' ? rm(file) : damageFile(file, kind, '0'))
     const start = async (): Promise<string[]> => {
       await noteEarlierRelease(folder, silentLog)
-      await markFolder(folder, silentLog)
+      await writeFormatMark(folder)
       await updateInventory(folder)
       return (await findDamage(folder)).map(({ file }) => file)
     }
@@ -42,7 +42,7 @@ test('a folder that this release creates stays new, and one of release 0.7.0 nev
   t.after(() => rm(folder, { recursive: true }))
   assert.ok(isNewFolder(folder))
   await noteEarlierRelease(folder, silentLog)
-  await markFolder(folder, silentLog)
+  await writeFormatMark(folder)
   assert.ok(isNewFolder(folder))
   await writeEarlierRelease(folder, { format: 0, sites: [], roots: [] })
   await noteEarlierRelease(folder, silentLog)

@@ -10,11 +10,11 @@ import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { SettingName, Settings } from '../../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadSettings } from '../../config/reloadable-settings.ts'
+import { convertFolder } from '../../migrations/convert-folder.ts'
 import { identityFile } from '../../services/backups/io/deleted-files.ts'
 import { openDamagedFiles } from '../../services/backups/io/watch-damage.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext, ServiceContext } from '../../services/edge-context.ts'
-import { markFolder } from '../../services/io/folder-format.ts'
 import { openUsageStore, queriesFile, trafficDetailsFile } from '../../services/usage/io/usage-store.ts'
 import { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
 import { noteEarlierRelease } from '../earlier-releases/note-data-folder.ts'
@@ -37,7 +37,7 @@ export async function openContext(
   const { settings, folder, log, stack } = given
   await makeFolder(folder)
   await noteEarlierRelease(folder, log)
-  await markFolder(folder, log)
+  await convertFolder(folder, log)
   const identity = await stat(join(folder, identityFile)).catch(() => undefined)
   stack.use(await openClockFile(folder, log, identity?.mtime.getTime()))
   const meter = createMeter()

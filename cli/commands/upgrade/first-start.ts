@@ -18,7 +18,7 @@ import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { noteEarlierRelease } from '../../../daemon/earlier-releases/note-data-folder.ts'
 import { restoreMarkIn } from '../../../services/chain/restore-mark.ts'
 import { readEarlierRelease } from '../../../services/io/earlier-releases/folder-note.ts'
-import { folderFormat, formatOfFolder, markFolder } from '../../../services/io/folder-format.ts'
+import { folderFormat, formatOfFolder, writeFormatMark } from '../../../services/io/folder-format.ts'
 import { requireStopped } from './require-stopped.ts'
 import {
   hasServed,
@@ -197,9 +197,7 @@ export class Upgrade {
   async #markAsConverted(): Promise<void> {
     const { data, log } = this.#parts
     await noteEarlierRelease(data, log)
-    await markFolder(data, log)
-    if ((await formatOfFolder(data)) !== folderFormat)
-      throw new Fault('state/unwritten', `${join(data, 'format.json')} cannot be written`)
+    await writeFormatMark(data, { isConverting: true })
   }
 
   /** Call it when the edge listens. Fault edge/not-upgraded, which the next starts repeat for a while. */
