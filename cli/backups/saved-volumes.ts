@@ -11,7 +11,7 @@ import { checked } from '../../services/hosting/privileged/volume-files.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
 import type { SavedItem, UnpackedBackup } from './unpacked-backup.ts'
 
-/** Needs no root. A backup of release 0.6.0 names only the applications. */
+/** Needs no root. An archive of release 0.6.0, which cannot be rewritten, names only the applications. */
 export async function listVolumes({ manifest, tenures }: UnpackedBackup): Promise<{ name: string }[]> {
   return manifest.volumes.flatMap(({ tenure, names }) => {
     const site = labelOfTenure(tenure)

@@ -23,7 +23,6 @@ export const partnerLimits = {
   zoneBytesMax: 16 * 1024 * 1024,
   /** Rules of all sites, as JSON. Every offer repeats them. */
   rulesBytesMax: 32 * 1024,
-  accessListBytesMax: 256 * 1024,
   backupsMax: 7,
   replacedKeysMax: 100,
   /** Size of the parts in which a backup is sent. */
@@ -42,10 +41,6 @@ const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))
 const port = v.pipe(wholeNumber, v.maxValue(65_535))
 const date = v.pipe(wholeNumber, v.maxValue(8.64e15))
 const note = about(text(1024), 'Identifies the copy. Only its owner can read or write it.')
-const accessList = about(
-  v.optional(text(partnerLimits.accessListBytesMax)),
-  'What an owner of release 0.7.0 has encrypted for its restore. An empty text keeps the last one.',
-)
 const sendsState = about(
   v.optional(v.boolean()),
   'Whether the owner keeps its state at the partner current. If not, a restore asks for confirmation.',
@@ -100,7 +95,6 @@ export const offer = v.object({
   edges: about(partnerEdges, 'The edges of the owner.'),
   epochs: about(v.optional(listUpTo(epoch, partnerLimits.edgesMax)), 'Those of its restored edges.'),
   webhook: about(v.optional(partnerWebhook), 'Gets a message when all of them are down.'),
-  accessList,
   sendsState,
   zones: listUpTo(
     v.object({
@@ -114,12 +108,9 @@ export const offer = v.object({
     v.object({
       name: label,
       current: about(v.optional(v.object({ root: cid, note })), 'Without it, the partner keeps what it has.'),
-      isServed: v.boolean(),
-      rules: about(
-        v.optional(rules),
-        'The site is served with these. `isServed` is then false, for release 0.6.0.',
-      ),
-      isApproved: about(v.boolean(), 'Always false. Otherwise release 0.6.0 names itself beside the owner.'),
+      isServed: about(v.boolean(), 'Whether the site is served without rules.'),
+      rules: about(v.optional(rules), 'The site is served with these.'),
+      isApproved: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always false.'),
     }),
     2 * partnerLimits.sitesMax,
   ),
@@ -141,7 +132,7 @@ export const zoneCopy = v.object({
 
 const holdings = v.object({
   isEnded: v.boolean(),
-  appliesRules: v.optional(v.boolean()),
+  appliesRules: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always true.'),
   edges: about(partnerEdges, 'The edges of the partner.'),
   quota: amounts,
   used: amounts,
@@ -399,12 +390,10 @@ export const partnerApi = defineRoutes({
     method: 'GET',
     path: '/inxt/partner/backups',
     summary: 'Lists the backups of the owner at this edge.',
-    responseBytesMax: 2 * partnerLimits.accessListBytesMax,
     response: v.object({
       backups: listUpTo(backupLabel, partnerLimits.backupsMax),
       state: about(v.optional(backupLabel), 'Its number is that of the newest backup before it.'),
-      keepsState: about(v.optional(v.boolean()), 'Absent in release 0.7.0.'),
-      accessList,
+      keepsState: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always true.'),
       sendsState,
     }),
   },

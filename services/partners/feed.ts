@@ -110,7 +110,7 @@ export class Feed {
     })
   }
 
-  /** The other edges need this for the NS records, and for new rules. */
+  /** The other edges need this for the NS records. */
   async #shareHoldings(): Promise<void> {
     const { partnerships } = this.#options
     const { id, domains } = this.owned
@@ -122,7 +122,6 @@ export class Feed {
       'held zones',
       domains.filter(domain => held.includes(domain)),
     )
-    await partnerships.setList(id, 'host features', all.every(one => one.appliesRules) ? ['rules'] : [])
   }
 
   /** Runs a task in the background, unless its flag says that it is running. */

@@ -142,10 +142,9 @@ export class HeldCopies {
 
   /** Without an offer, all copies are deleted. */
   follow(offer: Offer | undefined): void {
-    const next = offer?.accessList === '' ? { ...offer, accessList: this.offer?.accessList } : offer
-    const isSame = JSON.stringify(next) === JSON.stringify(this.offer)
-    this.offer = next
-    for (const { name, current } of next?.sites ?? []) {
+    const isSame = JSON.stringify(offer) === JSON.stringify(this.offer)
+    this.offer = offer
+    for (const { name, current } of offer?.sites ?? []) {
       const held = this.sites.get(name)
       if (current !== undefined && held?.root === current.root) this.sites.set(name, { ...held, ...current })
     }
@@ -328,15 +327,10 @@ export class HeldCopies {
     })
   }
 
-  /** The public gateway withholds what a site with rules has too, but release 0.6.0 has no other route. */
   #downloadBlock(site: string, cid: CID): Promise<Block> {
-    const from = (target: string) =>
-      downloadBlock(this.#options.wire, this.offer?.edges ?? [], cid, { target })
     const call = { params: { site, cid: `${cid}` }, query: { note: this.wantedOf(site)?.note } }
-    return from(targetOf(partnerApi.offeredBlock, call)).catch(error => {
-      if (!isFault(error, 'content/missing')) throw error
-      return from(`/ipfs/${cid}?format=raw`).catch(() => Promise.reject(error))
-    })
+    const target = targetOf(partnerApi.offeredBlock, call)
+    return downloadBlock(this.#options.wire, this.offer?.edges ?? [], cid, { target })
   }
 
   /** A rule for a domain refuses the sites in its zone. The zone still answers, because mail depends on it. */

@@ -22,6 +22,7 @@ async function hostOfStranger(diskBytes = 100_000_000) {
   const world = new World()
   const host = await world.add()
   const owner = await world.add()
+  owner.servesAnyBlock = true
   const quota = { diskBytes, trafficBytes: 1_000_000 }
   const invitation = parseInvitation((await host.call(partnerApi.invite, { body: { quota } })).invitation)
   const edge = invitation.edges[0]!

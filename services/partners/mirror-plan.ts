@@ -202,8 +202,6 @@ export class Planner {
 
   #obstacleOfRules(id: string, site: string, rules: readonly OwnRule[]): string | undefined {
     if (rules.length === 0) return undefined
-    if (!this.#partnerships.list(id, 'host features').includes('rules'))
-      return 'it has rules, which a partner with release 0.6.0 cannot apply'
     const shared = this.#partnerships.list(id, `rules ${site}`)
     if (rules.every(rule => shared.includes(rule.id))) return undefined
     return `it has rules that the partner may not read: \`inxt partner add ${id}\` permits that`

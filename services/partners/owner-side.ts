@@ -201,9 +201,7 @@ export class OwnerSide {
       return withdrawal
     }
     const concerned = this.#active().filter(owned => this.#mayHave(owned, label))
-    const readers = concerned.filter(
-      ({ id }) => added.mayShare && partnerships.list(id, 'host features').includes('rules'),
-    )
+    const readers = added.mayShare ? concerned : []
     for (const { id } of readers) {
       const shared = partnerships.list(id, `rules ${label}`)
       const inForce = own

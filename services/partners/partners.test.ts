@@ -87,6 +87,7 @@ function requireValid(host: Team, name: string, type: number, date: number): voi
 /** Returns the calls of an owner that does not run this code. */
 async function otherOwner(world: World, host: Team) {
   const team = await world.add()
+  team.servesAnyBlock = true
   const { invitation } = await host.call(partnerApi.invite, { body: { quota: roomy } })
   const { seed, edges } = parseInvitation(invitation)
   const key = new PartnerKey('1'.repeat(64))
@@ -277,7 +278,6 @@ describe('while both teams are healthy', () => {
 describe('a standby', () => {
   test('takes over within 30 s, reports the outage within a minute, and steps back', async () => {
     const { world, owner, host } = await partnered()
-    assert.ok(!host.received.join().includes('"isApproved":true'), 'release 0.6.0 would name itself')
     await owner.stop()
     await world.pass(30)
     assert.deepEqual([host.addressesOf(domain), host.subjects], [host.address, [owner.suffix]])
@@ -450,23 +450,15 @@ describe('a site with a rule', () => {
     }
   })
 
-  for (const earlier of ['command', 'host'])
-    test(`of a ${earlier} of release 0.6.0 is mirrored only after an administrator has agreed`, async () => {
-      const { world, owner, host } = await partnered()
-      if (earlier === 'host') host.misreport = ({ appliesRules: _, ...holdings }) => holdings
-      await world.pass(15)
-      assert.deepEqual(await addRule(owner, block, earlier === 'host'), {
-        left: [host.suffix],
-        unreached: [],
-        readers: [],
-      })
-      host.misreport = holdings => holdings
-      await world.pass(20)
-      assert.deepEqual([await textAt(host), host.received.join().includes('"action"')], ['status 421', false])
-      await owner.call(partnerApi.add, { body: { partner: host.suffix, sharesRules: true } })
-      await world.pass(10)
-      assert.deepEqual([await textAt(host), actionsAt(host)], ['first', ['block']])
-    })
+  test('that was added without consent is mirrored only after an administrator has agreed', async () => {
+    const { world, owner, host } = await partnered()
+    assert.deepEqual(await addRule(owner, block, false), { left: [host.suffix], unreached: [], readers: [] })
+    await world.pass(20)
+    assert.deepEqual([await textAt(host), host.received.join().includes('"action"')], ['status 421', false])
+    await owner.call(partnerApi.add, { body: { partner: host.suffix, sharesRules: true } })
+    await world.pass(10)
+    assert.deepEqual([await textAt(host), actionsAt(host)], ['first', ['block']])
+  })
 })
 
 describe('a domain without a record log', () => {

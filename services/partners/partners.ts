@@ -175,9 +175,7 @@ export class Partners {
       }),
       ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
       ...serve(partnerApi.challenges, async ({ params: { host } }) => {
-        // A host of release 0.6.0 asks for the orders of the owner too.
-        const isShared = this.isMirrored(host) || owning.edgesFor(host).length > 0
-        return { challenges: isShared ? (await challengesOf(host)).slice(0, challengesMax) : [] }
+        return { challenges: this.isMirrored(host) ? (await challengesOf(host)).slice(0, challengesMax) : [] }
       }),
     }
   }

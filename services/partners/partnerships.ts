@@ -64,10 +64,9 @@ export type Hosted = Of<'host'>
 export type Owned = Of<'owner'>
 export type Sent = Pick<Of<'sent'>, 'version' | 'content'>
 
-/** `all domains` has `*` and the domains. It lapses when the partnership gets others, also from release 0.6.0. */
+/** `all domains` has `*` and the domains. It lapses when the partnership gets others. */
 type ListName =
   | 'held zones'
-  | 'host features'
   | 'all domains'
   | `holders ${string}`
   | 'former holders'
@@ -75,7 +74,6 @@ type ListName =
   | 'new key'
   | 'restored from'
   | 'paused at'
-  | 'offers without epoch'
   | 'last backup'
   | `rules ${string}`
 
@@ -196,7 +194,6 @@ export class Partnerships {
     return this.sent(id, name)?.content.split(' ').filter(Boolean) ?? []
   }
 
-  /** A list is a row of the type `sent`, because edges of release 0.6.0 would drop a new field of the partnership. */
   async setList(id: string, name: ListName, words: readonly string[]): Promise<void> {
     if (`${words}` !== `${this.list(id, name)}`)
       await this.put({ type: 'sent', id, item: name, content: words.join(' ') })

@@ -9,7 +9,8 @@ import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import { type PartnerEdge, partnerApi, partnerLimits } from './api.ts'
 import type { CopyStore } from './copy-store.ts'
 import { type HostedSources, holdingsOf } from './describe-hosted.ts'
-import { noteEpochs, requireEpoch } from './epochs/require-epoch.ts'
+import { storeEpochs } from './epochs/epochs.ts'
+import { requireEpoch } from './epochs/require-epoch.ts'
 import type { PartnerWire } from './partner-wire.ts'
 import type { Hosted, Partnerships } from './partnerships.ts'
 
@@ -59,13 +60,12 @@ export function routesForOwners(sources: Sources): Routes {
     ),
     ...serve(partnerApi.sync, owners, async ({ caller, fields, body: { offer, ends } }) => {
       const hosted = present(caller)
-      if (hosted.endedBy === undefined && (offer || ends))
-        requireEpoch(partnerships, hosted.id, fields, offer)
+      if (hosted.endedBy === undefined && (offer || ends)) requireEpoch(partnerships, hosted.id, fields)
       if (hosted.endedBy === undefined && ends) await partnerships.put({ ...hosted, endedBy: 'owner' })
       else if (hosted.endedBy === undefined && offer !== undefined) {
         requirePermitted(wire, offer.edges)
         mirrors.require(hosted.id).take(offer)
-        await noteEpochs(partnerships, hosted.id, offer).catch(withoutFault)
+        await storeEpochs(partnerships, hosted.id, offer.epochs ?? []).catch(withoutFault)
       }
       await mirrors.settle()
       return holdingsOf(sources, present(caller))

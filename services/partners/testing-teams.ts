@@ -135,6 +135,8 @@ export class Team {
   hasZone = true
   /** Whether other teams reach its edge. */
   isReachable = true
+  /** Stands for an owner that does not run this code, and checks no offer. */
+  servesAnyBlock = false
   /** Changes the pages that its edge serves. */
   alter = (text: string): string => text
   /** Changes what its edge tells an owner of the copies. */
@@ -284,9 +286,9 @@ export class Team {
     json = '',
     key,
   }: WireRequest): Promise<{ status: number; body: Uint8Array }> {
-    const cid = /^\/ipfs\/(\w+)/.exec(target)?.[1]
-    if (cid !== undefined) {
-      const block = this.rules.length + this.withRules.size > 0 ? undefined : this.store.blocks.get(cid)
+    const cid = /^\/inxt\/partner\/sites\/[\w-]+\/(\w+)/.exec(target)?.[1]
+    if (cid !== undefined && this.servesAnyBlock) {
+      const block = this.store.blocks.get(cid)
       return block ? { status: 200, body: block.bytes } : { status: 404, body: utf8('') }
     }
     const [path = '', query] = target.split('?')

@@ -16,7 +16,6 @@ import { genuineLabels, genuineState, newestFirst } from '../../../services/part
 import { partsOf, stateAtEdge } from '../../../services/partners/io/download-parts.ts'
 import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
-import { type AccessList, openAccessLists } from '../../../services/recovery/io/access-list.ts'
 import { printWarning } from '../../terminal.ts'
 
 interface Wanted {
@@ -35,7 +34,6 @@ interface Download {
   /** Without it and without `whyNoState`, the newest backup is later than the state. */
   readonly state?: TeamState
   readonly whyNoState?: string
-  readonly accessLists: readonly AccessList[]
 }
 
 type Listed = Awaited<ReturnType<typeof listAt>>
@@ -77,8 +75,7 @@ export async function downloadBackup(
   return {
     file,
     seed,
-    isStalled: lists.some(({ keepsState, sendsState }) => keepsState && !sendsState),
-    accessLists: openAccessLists(key, lists),
+    isStalled: lists.some(({ sendsState }) => !sendsState),
     ...(await downloadState(lists, labels[0]!, seed)),
   }
 }
@@ -89,10 +86,7 @@ async function downloadState(
   seed: string,
 ): Promise<Pick<Download, 'state' | 'whyNoState'>> {
   const [label] = lists.flatMap(({ state }) => state ?? []).sort(newestFirst)
-  if (label === undefined)
-    return lists.some(({ keepsState }) => keepsState)
-      ? { whyNoState: 'the partner has no changes for this key, and an edge of release 0.7.0 sends none' }
-      : { whyNoState: 'the partner needs a release after 0.7.0 to keep the changes since a backup' }
+  if (label === undefined) return { whyNoState: 'the partner has no changes for this key' }
   if (label.number < backup.number && label.createdAt < backup.createdAt) return {}
   const download = ({ edge, state }: Listed): Promise<TeamState> =>
     stateAtEdge(edge.address, state!, seed, offset =>
@@ -138,6 +132,6 @@ async function listAt(server: EdgeEndpoint, key: PartnerKey) {
       hint: `Check the name of the partner. ${exportHint}`,
     })
   })
-  const { state, keepsState, sendsState, accessList } = await answer
-  return { edge, backups, state: genuineState(key, state), keepsState, sendsState, accessList }
+  const { state, sendsState } = await answer
+  return { edge, backups, state: genuineState(key, state), sendsState }
 }

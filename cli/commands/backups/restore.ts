@@ -181,8 +181,7 @@ async function findRecovery({ data, config }: ServicePaths): Promise<Recovery | 
     if (!edges.some(({ addresses }) => addresses.includes(settings['edge.address'])))
       throw new Fault('net/unreachable', 'the edge has not registered its new address yet')
     const records = await findRecordChanges(chain, edges, settings)
-    // Scripts of release 0.7.0 read `copies` and `lifted`.
-    return { suffix: chain.addresses.suffix, records, copies: [], lifted: [] }
+    return { suffix: chain.addresses.suffix, records }
   }
   try {
     return await retry({ withinMs: 120_000, pauseMs: 2000 }, find, isFault)
@@ -219,8 +218,7 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
   const hasAddress = isStarted && restored.otherEdges.length === 0
   const recovery = isFromPartner && hasAddress ? await findRecovery(restored) : undefined
   const report = { ...restored, scheduleCommand, schedule, isStarted, recovery }
-  // Scripts of release 0.7.0 read `closed`.
-  if (options.json) printJson({ ...report, ...(isFromPartner && { closed: [] }) })
+  if (options.json) printJson(report)
   else await printRestore(report)
   warnOfMissingVersions(restored)
   await warnOfTestRestore(restored)

@@ -79,7 +79,7 @@ export async function partnerAdd(
   })
   if (added.problems.length > 0) process.exitCode = 1
   if (options.json) return printJson(added)
-  // The log of a script must not get the key. Edges of release 0.6.0 report no backups, and have no key.
+  // The log of a script must not get the key.
   const isKeyDue = process.stdout.isTTY && isInvitation(partner) && added.backup?.count === 0
   const lacksOnlyKey = isKeyDue && added.backup?.problem?.includes('inxt partner key')
   print(lacksOnlyKey ? { ...added, backup: undefined } : added)

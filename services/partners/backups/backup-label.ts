@@ -1,6 +1,5 @@
 // The owner authenticates the label of each backup, because age does not prove who has encrypted a file.
 
-import { Fault, isFault } from '../../../base/fault.ts'
 import type { BackupLabel } from '../api.ts'
 import type { PartnerKey } from '../partner-key.ts'
 
@@ -35,11 +34,6 @@ export async function genuineLabels(
   key: PartnerKey,
   answer: Promise<{ readonly backups: readonly BackupLabel[] }>,
 ): Promise<BackupLabel[]> {
-  const { backups } = await answer.catch(cause => {
-    if (!isFault(cause, 'edge/failed')) throw cause
-    throw new Fault(cause.code, `backups need a release after 0.6.0 at the partner: ${cause.message}`, {
-      cause,
-    })
-  })
+  const { backups } = await answer
   return backups.filter(label => labelFor(key, label).mac === label.mac).sort(newestFirst)
 }

@@ -27,7 +27,6 @@ export interface Listing {
   /** The newest first. */
   readonly backups: BackupLabel[]
   readonly state: BackupLabel | undefined
-  readonly keepsState: boolean
 }
 
 const hourMs = 3_600_000
@@ -66,8 +65,8 @@ export class BackupSchedule {
     const list = async (edge: PartnerEdge): Promise<BackupLabel[]> => {
       const answer = callPartner(wire, edge, partnerApi.backups, { key })
       const backups = await genuineLabels(key, answer)
-      const { state, keepsState = false } = await answer
-      this.listings.set(edge.peerKey, { askedAt, backups, state: genuineState(key, state), keepsState })
+      const { state } = await answer
+      this.listings.set(edge.peerKey, { askedAt, backups, state: genuineState(key, state) })
       return backups
     }
     const ask = (edge: PartnerEdge) =>

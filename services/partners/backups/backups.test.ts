@@ -156,16 +156,6 @@ test('backups begin when the key was shown, and the last seven days are kept', a
   assert.ok(!host.received.join().includes(seed))
 })
 
-test('the host keeps the list that an owner of release 0.7.0 needs for a restore', async t => {
-  const { owner, edge, showKey } = await partners(t)
-  const key = new PartnerKey(await showKey())
-  for (const accessList of ['sealed', '']) {
-    const offer = { edges: [edge], zones: [], sites: [], accessList }
-    await callPartner(owner.wire, edge, partnerApi.sync, { key, body: { offer } })
-    assert.equal((await callPartner(owner.wire, edge, partnerApi.backups, { key })).accessList, 'sealed')
-  }
-})
-
 test('the host has each change of the state within a minute, and an idle owner sends nothing', async t => {
   const { world, owner, host, files, stored, showKey, stateAt, pass } = await partners(t)
   const write = t.mock.method(StoredBackups.prototype, 'writeState')
@@ -360,14 +350,14 @@ test('a test restore makes no backup, and each edge of the host gets one', async
   assert.equal((await second!.backups!.storedFor(id).list()).length, 1)
 })
 
-test('a host of release 0.6.0 is a problem of the backup only', async t => {
+test('a host that fails to list backups is a problem of the backup only', async t => {
   const { owner, made, showKey, pass } = await partners(t)
   const { request } = owner.wire
   owner.wire.request = async (edge, sent) =>
     sent.target.includes('/backups') ? { status: 404, body: new Uint8Array() } : request(edge, sent)
   await pass(0)
   await showKey()
-  assert.match((await pass(10)).problem!, /need a release after 0.6.0/)
+  assert.match((await pass(10)).problem!, /404/)
   assert.deepEqual([made.count, (await owner.listed('owner'))!.problems], [0, []])
 })
 

@@ -100,13 +100,11 @@ export class Backups {
     const listings = owned ? [...this.#scheduleOf(owned).listings.values()] : []
     const state = stored.length > 0 ? await this.#options.storedFor(partner.id).state() : listings[0]?.state
     const bytes = (backup?.bytes ?? 0) + (state?.bytes ?? 0)
-    const tooOld = `${partner.name} needs a release after 0.7.0 to keep the changes since the daily backup.`
     return {
       ...partner,
       backup,
       used: partner.used && { ...partner.used, diskBytes: partner.used.diskBytes + bytes },
       problems: [...partner.problems, ...this.exposureOf(partner)],
-      ...(listings.some(one => !one.keepsState) && { warnings: [...(partner.warnings ?? []), tooOld] }),
     }
   }
 
@@ -140,7 +138,6 @@ export class Backups {
         backups: await inTurn(caller, stored => stored.list()),
         state: await inTurn(caller, stored => stored.state()),
         keepsState: true,
-        accessList: offerOf(caller.id)?.accessList,
         sendsState: offerOf(caller.id)?.sendsState,
       })),
       ...serve(partnerApi.readBackup, owners, async ({ caller, body: { label, offset } }) => ({

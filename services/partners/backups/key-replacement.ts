@@ -78,7 +78,7 @@ export class KeyReplacement {
       cause => {
         if (!isFault(cause)) throw cause
         throw new Fault(cause.code, `${owned.name} has not accepted a new key: ${cause.message}`, {
-          hint: 'The key is unchanged. The partner must be reachable, and run a release after 0.6.0.',
+          hint: 'The key is unchanged. The partner must be reachable.',
         })
       },
     )

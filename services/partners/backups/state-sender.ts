@@ -78,7 +78,7 @@ export class StateSender {
     const { state, maySend } = this.#options
     const listing = this.#options.listing()
     // A restore needs the files and databases of a backup too.
-    if (listing && (!listing.keepsState || listing.backups.length === 0)) {
+    if (listing?.backups.length === 0) {
       this.#sent = this.failure = undefined
       return 0
     }

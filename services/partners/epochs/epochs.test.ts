@@ -6,12 +6,12 @@ import { type TestContext, test } from 'node:test'
 import { toHex } from '../../../base/bytes.ts'
 import { testKey } from '../../../overlay/testing-peers.ts'
 import { TestNetwork } from '../../testing-host.ts'
-import type { Epoch, Offer } from '../api.ts'
+import type { Epoch } from '../api.ts'
 import { Partnerships } from '../partnerships.ts'
 import { readEpochState, requestEpoch } from './epoch-file.ts'
-import { epochField, signEpoch } from './epochs.ts'
+import { epochField, signEpoch, storeEpochs } from './epochs.ts'
 import { findSuccessor, reviewEpoch } from './own-epoch.ts'
-import { noteEpochs, requireEpoch } from './require-epoch.ts'
+import { requireEpoch } from './require-epoch.ts'
 
 const replaced = { code: 'state/replaced' }
 const keyOf = (edge: number): string => `0x${toHex(testKey(edge).publicKey)}`
@@ -113,30 +113,16 @@ test('the other servers of a team take on the epoch of a restored one, but not f
   assert.deepEqual(await readEpochState(other.folder), { team: 1000 })
 })
 
-test('a host refuses lower epochs, and judges an edge of release 0.7.0 by the addresses in its offer', async () => {
+test('a host refuses lower epochs', async () => {
   const partnerships = await Partnerships.open(newNetwork().start(9))
-  const offer = (address: string, epochs?: Epoch[]): Offer => ({
-    edges: [{ peerKey: keyOf(1), address, ipv6: '', httpPort: 80, httpsPort: 0 }],
-    epochs,
-    zones: [],
-    sites: [],
-  })
   const call =
-    (stated?: string, offered?: Offer, id = 'a') =>
+    (stated?: string, id = 'a') =>
     () =>
-      requireEpoch(partnerships, id, stated === undefined ? [] : [[epochField, stated]], offered)
-  const refused = { code: 'input/invalid', message: /restore at 192\.0\.2\.3/ }
+      requireEpoch(partnerships, id, stated === undefined ? [] : [[epochField, stated]])
   call()()
-  await noteEpochs(partnerships, 'a', offer('192.0.2.3', [epochOf(1, '192.0.2.3', 2000)]))
+  await storeEpochs(partnerships, 'a', [epochOf(1, '192.0.2.3', 2000)])
   call('2000')()
-  call('0', undefined, 'another partnership')()
-  for (const stated of ['0', '1999', 'many', undefined]) {
-    assert.throws(call(stated), refused)
-    assert.throws(call(stated, offer('192.0.2.1')), refused)
-  }
-
-  call(undefined, offer('192.0.2.3'))()
-  await noteEpochs(partnerships, 'a', offer('192.0.2.3'))
-  call()()
-  assert.throws(call('1999'), refused)
+  call('0', 'another partnership')()
+  for (const stated of ['0', '1999', 'many', undefined])
+    assert.throws(call(stated), { code: 'input/invalid', message: /restore at 192\.0\.2\.3/ })
 })

@@ -32,7 +32,6 @@ export function storedEpochs(partnerships: Partnerships, id: string): Epoch[] {
   return JSON.parse(partnerships.sent(id, 'epochs')?.content ?? '[]')
 }
 
-/** Uses a row of the type `sent`, which edges of release 0.7.0 pass on too. */
 export async function storeEpochs(
   partnerships: Partnerships,
   id: string,

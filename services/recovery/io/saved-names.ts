@@ -21,7 +21,7 @@ const progressMs = 120_000
 export async function readSavedNames(
   data: string,
   addresses: Addresses,
-): Promise<{ readonly registry: Registry; readonly team?: Team; readonly height?: number }> {
+): Promise<{ readonly registry: Registry; readonly team?: Team }> {
   const { builtIn, chainId, contracts } = addresses
   if (builtIn === undefined) {
     const registry = createRegistry(followedContracts(addresses))
@@ -56,5 +56,5 @@ export async function readSavedNames(
   const follower = await followChain({ rpc, addresses, claimsAt: at => teams.at(at).claims() })
   stack.defer(() => follower.stop())
   await follower.caughtUp(progressMs, { whileReading: true, untilFault: true })
-  return { registry: follower.registry, team: teams.at(height), height }
+  return { registry: follower.registry, team: teams.at(height) }
 }

@@ -29,7 +29,6 @@ import { compareWithPartners, findNewerStates } from '../../partners/io/newer-st
 import { openWire } from '../../partners/io/open-wire.ts'
 import type { PartnerWire } from '../../partners/partner-wire.ts'
 import { labelOfTenure } from '../../tenures.ts'
-import { type AccessList, newerInLists } from './access-list.ts'
 import { placeNamedFiles } from './fit-settings.ts'
 import { completeVersion, newerAtPartners, type SavedPartners } from './restored-copies.ts'
 import { raiseSerials, recordsWith } from './restored-zones.ts'
@@ -43,7 +42,6 @@ interface AtPartner {
   readonly whyNoState?: string
   readonly isNewestBackup: boolean
   readonly isStalled: boolean
-  readonly accessLists?: readonly AccessList[]
 }
 
 export interface UnpackRequest {
@@ -137,12 +135,8 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
     partnerNotes: [],
   }
   if (privateNetwork === undefined) return { text, restored }
-  const lists = request.atPartner?.accessLists ?? []
-  // A backup whose chain cannot be read here still restores.
-  const saved = lists.length > 0 && (await readSavedNames(unpacked, privateNetwork).catch(withoutFault))
-  const newer = saved ? await newerInLists(lists, unpacked, saved) : []
   const elsewhere = ahead.map(({ name }) => `${name} has a newer state, so restore from that partner instead`)
-  const allLost = [later.lostChanges, ...newer, ...elsewhere].filter(Boolean).join('; ') || undefined
+  const allLost = [later.lostChanges, ...elsewhere].filter(Boolean).join('; ') || undefined
   const ofTeam = await restoreTeam(unpacked, privateNetwork, settings, restored, {
     ...machine,
     wire,
@@ -157,7 +151,7 @@ const unasked = (partner: string): string =>
 
 const stalled =
   'the partner got no later changes: an administrator who had the recovery key was removed, the key was being ' +
-  'replaced, backups had paused, the state was too large, or the server ran release 0.7.0'
+  'replaced, backups had paused, or the state was too large'
 
 /** Lays the state over the backup in `stage` if it fits. */
 export async function catchUp(
