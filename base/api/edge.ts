@@ -95,7 +95,6 @@ export const problemKinds = [
   'partner',
   'engine',
   'jump',
-  'restore',
   'renewal',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]

@@ -18,5 +18,5 @@ export async function readSavedVisits(data: string, suffix: string): Promise<Sit
     await readJson(join(data, 'domains.json'), fileLimits.large).catch(withoutFault),
   )
   const domains = (saved ?? []).map(({ domain }) => domain).filter(host => /^[a-z0-9_.-]{1,253}$/.test(host))
-  return [...domains.slice(0, domainsMax), ...sites].map(host => ({ host, named: [], visited: [] }))
+  return [...domains.slice(0, domainsMax), ...sites].map(host => ({ host, named: [], visited: [], seen: [] }))
 }

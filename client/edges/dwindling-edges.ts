@@ -55,10 +55,8 @@ export function findingOf(list: AdmittedList): EdgeFinding | undefined {
     const what = `the edge ${moved.edge} that ${zone} admits has moved, and gets no visitors`
     return { zone, level: 'few', what, hint: `${again} to sign its new address.` }
   }
-  if (!list.hasAddresses && !list.isOutdated) return undefined
-  const what = list.hasAddresses
-    ? `the zone ${zone} admits edges by their addresses, and so whoever gets one of these later`
-    : `release 0.7.0 still takes a former address for an edge that ${zone} admits`
+  if (!list.hasAddresses) return undefined
+  const what = `the zone ${zone} admits edges by their addresses, and so whoever gets one of these later`
   return { zone, level: 'advice', what, hint: `${again} to update the list.` }
 }
 

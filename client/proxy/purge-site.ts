@@ -90,8 +90,8 @@ export async function purgeSite(request: PurgeRequest): Promise<Purged> {
     named,
   )
   const ms = Math.round(performance.now() - beganAt)
-  const { confirmed, unconfirmed, unsupported } = result
-  const live = [...confirmed, ...unconfirmed, ...unsupported]
+  const { confirmed, unconfirmed } = result
+  const live = [...confirmed, ...unconfirmed]
   const offline = edges.map(({ address }) => address).filter(address => !live.includes(address))
   return { name, ...result, offline, ms }
 }

@@ -3,12 +3,7 @@
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { isAsset } from '../../edge/sites/smoke-test-paths.ts'
-import {
-  byRequests,
-  type SiteVisits,
-  smokeTestApi,
-  type VisitedPage,
-} from '../../services/publish/api/smoke-test.ts'
+import { byRequests, type SiteVisits, smokeTestApi } from '../../services/publish/api/smoke-test.ts'
 
 export interface Page {
   readonly host: string
@@ -16,8 +11,6 @@ export interface Page {
   /** Set if visitors have chosen the page, which therefore must not pass an access rule. */
   readonly isLearned?: true
 }
-
-export type Visits = SiteVisits & { readonly seen: readonly VisitedPage[] }
 
 export interface VisitsRequest {
   /** The edges on the channel of the grant's holder. */
@@ -36,11 +29,11 @@ const stragglerMs = 1000
 const pagesMax = 10
 
 /** Sums what the edges have counted. Silent ones add nothing. Throws no Fault. */
-export async function readVisits(request: VisitsRequest): Promise<Visits> {
+export async function readVisits(request: VisitsRequest): Promise<SiteVisits> {
   const { label, suffix, authorization } = request
   const host = `${label}.${suffix}`
   if (authorization === undefined) return { host, named: [], visited: [], seen: [] }
-  const answers = (await askEdges(request, authorization)).flatMap(answer => (answer ? trusted(answer) : []))
+  const answers = (await askEdges(request, authorization)).flatMap(answer => answer ?? [])
   const visited = answers.flatMap(answer => answer.visited)
   const publicUrls = new Set(visited.map(urlOf))
   const all = [...Map.groupBy([...visited, ...answers.flatMap(answer => answer.seen)], urlOf).values()]
@@ -56,11 +49,6 @@ export async function readVisits(request: VisitsRequest): Promise<Visits> {
 
 export const urlOf = ({ host, path }: Page): string => host + path
 
-/** The `visited` pages of release 0.6.0 may be private, so they must not be requested. */
-function trusted({ visited, seen, ...site }: SiteVisits): Visits {
-  return seen === undefined ? { ...site, visited: [], seen: visited } : { ...site, visited, seen }
-}
-
 async function askEdges({ edges, label, signal }: VisitsRequest, authorization: string) {
   const late = new AbortController()
   const ended = AbortSignal.any([late.signal, ...(signal ? [signal] : [])])
@@ -70,7 +58,7 @@ async function askEdges({ edges, label, signal }: VisitsRequest, authorization: 
     try {
       const answer = await callEdge(edge, smokeTestApi.visitsOfSite, call)
       // An edge that has counted nothing must not cut off the one that has.
-      if (answer.visited.length > 0 || answer.seen?.length)
+      if (answer.visited.length > 0 || answer.seen.length > 0)
         timer ??= setTimeout(() => late.abort(), stragglerMs)
       return answer
     } catch (error) {
@@ -81,7 +69,7 @@ async function askEdges({ edges, label, signal }: VisitsRequest, authorization: 
 }
 
 /** A site with a domain of its own may only redirect at its host under the suffix, so the busiest host counts too. */
-export function choosePages({ host, named, visited, seen }: Visits): Page[] {
+export function choosePages({ host, named, visited, seen }: SiteVisits): Page[] {
   const busiest = (visited[0] ?? seen[0])?.host ?? host
   if (named.length > 0) return named.map(path => ({ host: busiest, path }))
   const pagesFirst = visited.toSorted((a, b) => Number(isAsset(a.path)) - Number(isAsset(b.path)))
@@ -99,7 +87,7 @@ export async function pagesOfSite(request: VisitsRequest): Promise<Page[]> {
 
 /**
  * Returns the pages of an edge's busiest sites. It needs `offerEdgeSecret`. Undefined means that the edge does not
- * tell, as up to release 0.5.0.
+ * answer.
  */
 export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[] | undefined> {
   const answer = await callEdge(edge, smokeTestApi.visitsOfEdge, { timeoutMs: 60_000 }).catch(withoutFault)
@@ -109,7 +97,7 @@ export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[] | undefine
 /** Returns the first page of every site before the second of any. */
 export function pagesOfSites(sites: readonly SiteVisits[]): Page[] {
   return sites
-    .flatMap(site => choosePages(trusted(site)).map((page, rank) => ({ page, rank })))
+    .flatMap(site => choosePages(site).map((page, rank) => ({ page, rank })))
     .sort((a, b) => a.rank - b.rank)
     .map(({ page }) => page)
 }

@@ -10,7 +10,7 @@ import { realClock } from '../../base/io/clock.ts'
 import { counted } from '../../base/text/counted.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import type { VisitedPage } from '../../services/publish/api/smoke-test.ts'
+import type { SiteVisits, VisitedPage } from '../../services/publish/api/smoke-test.ts'
 import type { GateOptions } from '../gate/gate.ts'
 import { DataChanges } from '../key-value/sql/data-changes.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -28,7 +28,7 @@ import { copiesCheck } from '../publish/store-copies.ts'
 import { signGrant, uploadMissingBlocks } from '../publish/upload-missing-blocks.ts'
 import { readProtection } from '../rules/keep-protection.ts'
 import { lostProtection, protectionOfFile } from '../rules/lost-protection.ts'
-import { choosePages, type Page, readVisits, urlOf, type Visits } from './choose-pages.ts'
+import { choosePages, type Page, readVisits, urlOf } from './choose-pages.ts'
 import {
   findRemovedPages,
   type RemovedPage,
@@ -86,7 +86,7 @@ export class PublicationTest implements Disposable {
   readonly #smokeTest: VersionSmokeTest
   readonly #ended = new AbortController()
   readonly #traits: Promise<VersionTraits>
-  readonly #visits: Promise<Visits>
+  readonly #visits: Promise<SiteVisits>
   readonly #removed: Promise<VisitedPage[] | undefined>
   /** Pages that the edges have answered with 404 or 410 since the version is live. */
   #missing: readonly Page[] = []
@@ -136,7 +136,7 @@ export class PublicationTest implements Disposable {
     return this.#next.name.contenthash === contenthashOf(this.#next.root)
   }
 
-  async #readVisits(): Promise<Visits> {
+  async #readVisits(): Promise<SiteVisits> {
     const access = (await this.#needsVisits()) ? await this.#smokeTest.access() : undefined
     return readVisits({
       edges: access?.edges ?? [],

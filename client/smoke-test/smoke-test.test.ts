@@ -144,9 +144,8 @@ test('a page that redirects to itself is broken', async () => {
   })
 })
 
-test('the pages that an edge of release 0.6.0 lists are not requested', () => {
+test('pages that may be private are not requested', () => {
   const visited = [{ host: 'shop.example', path: '/heating/off', requests: 7, hasSeveralVisitors: true }]
-  assert.deepEqual(pathsOf(pagesOfSites([{ host, named: [], visited }])), ['/', '/'])
   assert.deepEqual(pathsOf(pagesOfSites([{ host, named: [], visited: [], seen: visited }])), ['/', '/'])
 })
 

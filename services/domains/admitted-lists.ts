@@ -1,6 +1,6 @@
 // Compares the edges that owners admit with the registry and with gossip (services/domains/api/admitted-edges.ts).
 
-import { isListed, isPeerKey } from '../../base/edge-list.ts'
+import { isPeerKey } from '../../base/edge-list.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { admittedList } from '../../resolver/changes/change.ts'
@@ -45,9 +45,10 @@ export function admittedListsRoute(
       if (!keys) return []
       const records = Array.from(keys, key => ({ key }))
       const site = trusted!.hasList(zone) ? 'signed' : 'inherited'
-      return [{ zone, site, isFile: false, ...stateOf(records, host.peers, false), isOutdated: false }]
+      return [{ zone, site, isFile: false, ...stateOf(records, host.peers, false) }]
     })
-    return { lists: [...logs.flatMap(log => listOfLog(log, host.peers) ?? []), ...ofFiles, ...ofSites] }
+    const lists = [...logs.flatMap(log => listOfLog(log, host.peers) ?? []), ...ofFiles, ...ofSites]
+    return { lists: lists.map(list => ({ ...list, isOutdated: false })) }
   })
 }
 
@@ -55,9 +56,7 @@ function listOfLog({ id, settings }: ChangeLog, edges: Edges): AdmittedList | un
   const items = admittedList(settings)
   if (items === undefined) return undefined
   const records = items.map(item => (isPeerKey(item) ? { key: item } : { address: item }))
-  const present = edges.registered().flatMap(edge => (isListed(items, edge) ? edge.address : []))
-  const isOutdated = [settings.edges!].flat().some(one => !items.includes(one) && !present.includes(one))
-  return { zone: id.domain, isFile: false, ...stateOf(records, edges, false), isOutdated }
+  return { zone: id.domain, isFile: false, ...stateOf(records, edges, false) }
 }
 
 function listOfFile(zone: Zone, edges: Edges): AdmittedList | undefined {
@@ -70,7 +69,6 @@ function listOfFile(zone: Zone, edges: Edges): AdmittedList | undefined {
     zone: nameText(zone.apex).slice(0, -1),
     isFile: true,
     ...stateOf(records, edges, true),
-    isOutdated: false,
   }
 }
 

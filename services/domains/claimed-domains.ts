@@ -101,9 +101,7 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
     if (above?.servers.some(({ host }) => host === name)) return above
     const probed = probePattern.exec(name)?.[1]
     if (probed !== undefined) return zoneAt(probed)
-    const own = apexTypes.has(type) ? zoneAt(name) : undefined
-    // Commands of release 0.3.0 take any answer for DNSKEY as proof that the claim is confirmed.
-    return type === types.DNSKEY && own?.zones[0].denial === undefined ? undefined : own
+    return apexTypes.has(type) ? zoneAt(name) : undefined
   }
   let asked: readonly Zone[] = []
   const respondClaimed = options.respondWith(() => asked)

@@ -27,8 +27,6 @@ const lookupsMax = 16
 /** Limit on the look-ups for a caller without a key of the team. Each makes the edge query other servers. */
 const unauthenticatedRate = { perS: 1, burst: 20, clientsMax: 8192 }
 const hostsMax = 8
-/** Commands of 0.3.0 ask for no pages, and read no larger response. */
-const unpagedBytes = 16 * 1024 * 1024
 
 /** Throws a Fault unless the account may point a domain to the zone file with this CID. */
 export type CheckZoneFile = (account: string, root: string) => Promise<void>
@@ -105,12 +103,7 @@ export function domainRoutes(parts: RouteParts): Routes {
   return {
     ...serve(domainApi.read, ({ params: { domain }, body: { owner, known, from } }) => {
       const log = logOf({ domain, owner })
-      const page = log.page(known, from ?? 0, from === undefined ? unpagedBytes : undefined)
-      if (from === undefined && 'next' in page) {
-        throw new Fault('bytes/too-large', `the changes of ${domain} do not fit into one response`, {
-          hint: 'Upgrade inxt. Later versions read them in pages.',
-        })
-      }
+      const page = log.page(known, from ?? 0)
       // In an open network, one full edge must not stop an import.
       const room = parts.isPrivateNetwork ? logs.roomFor(log) : undefined
       const ids = 'next' in page ? [] : log.ids()

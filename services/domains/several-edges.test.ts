@@ -426,10 +426,10 @@ test('a secret goes to the edges with the admitted keys, whoever has their forme
   assert.equal(hasSecret(tenant), false)
 
   await network.stop(2)
-  const list = { zone: 'example.com', isFile: false, count: 2, hasAddresses: false, isOutdated: true }
+  const list = { zone: 'example.com', isFile: false, count: 2, hasAddresses: false, isOutdated: false }
   assert.deepEqual(await lists(), { lists: [{ ...list, gone: [{ edge: '192.0.2.2', why: 'down' }] }] })
 
-  // A command of release 0.7.0 replaces the whole list.
+  // A signed change can also name addresses.
   await one.add('new A 192.0.2.11', draft => {
     draft.extras.edges = ['192.0.2.1', '192.0.2.3']
   })

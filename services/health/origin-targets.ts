@@ -88,7 +88,7 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
   const { intervalS = defaultIntervalS, failures, successes } = check
   const text = check.isDefault ? `default (HEAD ${check.path})` : (settings?.check ?? pathText(check))
   const { host, tlsName, ca, http2, secretHeaders, clientCertificate, headers } = settings ?? {}
-  // Without `headers`, the key is the same as in release 0.7.0.
+  // All edges must derive the same key.
   const way = JSON.stringify([
     host,
     tlsName,

@@ -211,12 +211,6 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'all partnerships work again',
     isWarning: true,
   },
-  // Only edges of release 0.7.0 report this.
-  restore: {
-    effect: 'visitors get status 403',
-    hint: '`inxt rule list SITE` shows why. Repeat the lost change, and then run `inxt rule remove SITE ID`.',
-    end: 'all blocks of the restore are removed',
-  },
   renewal: {
     effect: 'the entry lapses 28 days after its last renewal',
     hint: 'Check chain.wallet and the endpoints in chain.rpc. The edge tries again automatically.',

@@ -25,7 +25,6 @@ const causes: Partial<Record<ProblemKind, string>> = {
   backup: 'the scheduled backup has failed or is overdue',
   file: 'a file that a setting names has an error',
   partner: 'a partnership has a problem, or its name server is missing at the registrar',
-  restore: 'a restore has blocked a site',
   webhook: 'webhook delivery failed',
 }
 

@@ -45,10 +45,7 @@ type Unversioned<N> = N extends Notice ? Omit<N, 'version'> : never
 
 /** No name can have this label. */
 const label = '*'
-/**
- * Label of the incidents of targets. Release 0.5.0 stores and passes on these rows, but does not read them, so it
- * cannot end them. Each row is one of a fixed number of slots, with the number in `edge`, so none is ever deleted.
- */
+/** Label of the incidents of targets. Each row is one of a fixed number of slots, so none is ever deleted. */
 const targetsLabel = '*targets'
 const slotCount = targetPace.openMax + 100
 const textMax = 1000

@@ -28,10 +28,7 @@ export const proxyApi = defineRoutes({
         v.array(v.string()),
         'These live edges did not answer. They catch up before they serve.',
       ),
-      unsupported: about(
-        v.array(v.string()),
-        'Always empty. Up to release 0.5.0, it listed the edges of release 0.2.0.',
-      ),
+      unsupported: about(v.optional(v.array(v.string())), 'Release 0.9.0 demands it. Always empty.'),
     }),
   },
 })

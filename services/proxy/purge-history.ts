@@ -38,7 +38,7 @@ export class PurgeHistory {
 
   /**
    * Returns whether the edges that were `heard` know every purge since the last run, or undefined while others may
-   * still answer. An edge of an earlier release is heard, but proves nothing.
+   * still answer. An edge that is starting is heard, but proves nothing.
    */
   judge(heard: ReadonlyMap<string, Witness | undefined>, registered: readonly PeerId[]): boolean | undefined {
     const isSame = (peer: string, part: keyof Witness): boolean =>

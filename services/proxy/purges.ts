@@ -27,7 +27,7 @@ const question = v.variant('kind', [
 ])
 const answer = v.object({
   counts: v.pipe(v.array(purgeCount), v.maxLength(countsMax)),
-  /** Absent in release 0.5.0. */
+  /** Only in the answer to `counts`. */
   run: v.optional(source),
   /** Absent while the edge starts. */
   history: v.optional(source),

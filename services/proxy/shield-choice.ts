@@ -16,7 +16,7 @@ import type { Ask, OpenExchange } from './edge-exchange.ts'
 import { nearestToOrigin } from './nearest-to-origin.ts'
 
 const question = v.object({
-  /** `relay` is answered like `measure`, but not by release 0.8.0, which relays nothing. */
+  /** Release 0.9.0 demands an answer to `relay`, which means `measure`. */
   kind: v.picklist(['choose', 'measure', 'relay']),
   site: v.pipe(v.string(), v.maxLength(63)),
   origin: v.pipe(v.string(), v.maxLength(300), v.url()),
@@ -128,7 +128,7 @@ export class ShieldChoice {
     if (shield === peers.self) return
     const [directMs = 0, answer] = await Promise.all([
       this.#rttTo(origin),
-      this.#ask(shield, { kind: 'relay', site, origin }),
+      this.#ask(shield, { kind: 'measure', site, origin }),
     ])
     const [firstMs, secondMs] = [peers.rttMs(shield) ?? Infinity, answer?.rttMs ?? Infinity]
     const isQuicker =

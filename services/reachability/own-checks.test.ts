@@ -59,7 +59,8 @@ test("a visitor's URL is never requested, even if another edge asks for it", asy
     [{ host: 'token.shop.example' }, []],
     [{ kind: 'origin', target: '/other' }, []],
     [{ kind: 'origin', target: '/api/%zz' }, []],
-    [{ kind: 'origin', target: '/api/d/Zr4mW8bNq2LxT5v?a=1' }, ['origin shop.inxt/api/*']],
+    [{ kind: 'origin', target: '/api/d/Zr4mW8bNq2LxT5v?a=1' }, []],
+    [{ kind: 'origin', target: '/api/*' }, ['origin shop.inxt/api/*']],
     [{ target: '/status' }, ['page shop.inxt/status']],
   ]
   for (const [asked, expected] of rows) {

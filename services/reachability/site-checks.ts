@@ -38,11 +38,9 @@ export class SiteChecks {
     })
   }
 
-  /** Returns the permitted check that is meant. Edges of release 0.6.0 name the URLs of visitors. */
-  find({ kind, host, target }: PathCheck): SiteCheck | undefined {
-    if (kind === 'page') return this.pages.find(({ check }) => check.target === target)
-    const meant = this.#originOf(host, target)
-    return this.origins.find(({ origin }) => origin === meant)
+  /** Returns the permitted check that is meant. */
+  find({ kind, target }: PathCheck): SiteCheck | undefined {
+    return (kind === 'page' ? this.pages : this.origins).find(({ check }) => check.target === target)
   }
 
   #originOf(host: string, target: string): string | undefined {

@@ -87,7 +87,7 @@ export const requestLogApi = defineRoutes({
       last: wholeNumber,
       dropped: about(wholeNumber, 'The number of requests that did not fit into the buffer of the edge.'),
       requests: v.array(loggedRequest),
-      summary: about(v.optional(summary), 'Only with `sinceMs`, which edges of 0.4.0 ignore.'),
+      summary: about(v.optional(summary), 'Only with `sinceMs`.'),
     }),
   },
   exportRequests: {

@@ -32,7 +32,7 @@ interface Contact {
 const burst = 256
 const requestsPerS = 0.25
 const concurrentMax = 16
-/** An edge that did not answer is starting, or runs release 0.8.0. */
+/** An edge that did not answer may be starting. */
 const retryMs = 30_000
 
 export class ReportExchange {

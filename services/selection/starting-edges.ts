@@ -81,10 +81,7 @@ export class StartingEdges {
   }
 }
 
-/**
- * Any answer counts, because edges of earlier releases lack the route. The edge's withdrawals are recorded first, so
- * that a restart does not lift them.
- */
+/** Any answer counts. The edge's withdrawals are recorded first, so that a restart does not lift them. */
 export function isListening(edge: LiveEdge, withdrawals: Pick<Withdrawals, 'set'>): Promise<boolean> {
   return callEdge(edge, monitoringApi.condition, { timeoutMs: 2000 }).then(
     ({ peer, withdrawal }) => {

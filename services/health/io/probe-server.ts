@@ -26,10 +26,7 @@ export interface ProbedServer {
   readonly socketPath?: string | undefined
   /** Host and server name, unless the check has one. The default is the address. */
   readonly host?: string | undefined
-  /**
-   * Whether a refused host is replaced by the address. Release 0.5.0 always sent the address, so a server may have its
-   * health path only in its default host.
-   */
+  /** Whether a refused host is replaced by the address, for a health path that only the default host has. */
   readonly mayAskAddress?: boolean
 }
 

@@ -118,7 +118,7 @@ const otherVersion = { find: () => ({ root: 'newer', sequence: 2 }), labelOfDoma
 const declining: Record<string, Setup> = {
   'has another version': { atShield: { ingress: { sites: otherVersion } } },
   'lacks a purge': { hasPurges: false },
-  'runs release 0.8.0': { pipeline: () => emptyResponse(403, []) },
+  'refuses the request': { pipeline: () => emptyResponse(403, []) },
   'cannot be reached': { open: () => Promise.reject(new Fault('net/unreachable', 'no connection')) },
   'refuses the stream': {
     async open() {
@@ -179,7 +179,7 @@ test('a relayed request gets no copy of the shield, and a POST ends that copy', 
   assert.equal((await shield.send('/form')).isHit, false)
 })
 
-test('a relayed GET names no version that release 0.8.0 has', async t => {
+test('a relayed request is marked beside its version', async t => {
   const versions: (string | undefined)[] = []
   const pipeline: Handler = ({ fields }) => {
     versions.push(fieldValue(fields, 'x-inxt-shield'))

@@ -100,7 +100,7 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/trial/<root>',
     summary:
-      'Requests the start pages of the live version and of this one, for commands up to release 0.5.0. ' +
+      'Requests the start pages of the live version and of this one, without an encrypted channel. ' +
       'The root of the grant is `trial` and the CID.',
     ...forPublishers,
     bytesMax: 1024,
@@ -124,10 +124,7 @@ export const publisherApi = defineRoutes({
     ...forPublishers,
     bytesMax: 1024,
     body: v.object({ version: v.picklist(['live', 'new']), host: pageHost, path: pagePath }),
-    response: v.object({
-      ...triedPage.entries,
-      location: about(v.optional(v.string()), 'The target of a redirect. Only release 0.6.0 sends it.'),
-    }),
+    response: triedPage,
   },
   migrateVersion: {
     method: 'POST',
@@ -232,15 +229,15 @@ export const publisherApi = defineRoutes({
             }),
           ),
         ),
-        'The HyperLogLog sketch of the visitors of each day, in base64. Edges of 0.5.0 lack it.',
+        'The HyperLogLog sketch of the visitors of each day, in base64.',
       ),
       roundTripsMs: about(
         v.optional(recordOf(v.string(), nonNegative)),
-        'The median round trip to each measured country of `usage`, over all sites. Edges of 0.8.0 lack it.',
+        'The median round trip to each measured country of `usage`, over all sites.',
       ),
       place: about(
         v.optional(v.object({ latitude: degrees(90), longitude: degrees(180) })),
-        'The place of the edge, if it is known. Edges of 0.8.0 lack it.',
+        'The place of the edge, if it is known.',
       ),
     }),
   },

@@ -25,10 +25,7 @@ const siteVisits = v.object({
     pages,
     'Pages that several anonymous visitors got today or yesterday (UTC), and that no access rule covers.',
   ),
-  seen: about(
-    v.optional(pages),
-    'Other files and start pages that visitors got. Release 0.6.0 omits it, and lists private pages in `visited`.',
-  ),
+  seen: about(pages, 'Other files and start pages that visitors got.'),
 })
 
 export type SiteVisits = Infer<typeof siteVisits>

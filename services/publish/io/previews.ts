@@ -20,7 +20,7 @@ export interface Preview {
   readonly root: string
   /** Unix time in ms. */
   readonly expiresAt: number
-  /** The preview ends when this account may no longer publish. Release 0.3.0 did not save it. */
+  /** The preview ends when this account may no longer publish. A signed preview of release 0.3.0 lacks it. */
   readonly by?: string | undefined
 }
 

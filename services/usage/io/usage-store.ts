@@ -224,7 +224,6 @@ function createTable(database: DatabaseSync, daysMax: number) {
   const ofVisitors = database.prepare('SELECT sketch FROM visitors1 WHERE day = ? AND site = ?')
   const readVisitors = (day: string, site: string) =>
     ofVisitors.get(day, site)?.['sketch'] as Uint8Array | undefined
-  // Release 0.5.0 deletes a day without its sketches, so earlier days are included.
   const drops = ['usage1', 'visitors1'].map(name => database.prepare(`DELETE FROM ${name} WHERE day <= ?`))
   const drop = (oldestDay: string): void => {
     for (const statement of drops) statement.run(oldestDay)
