@@ -19,11 +19,12 @@ import { installedCountryFile } from '../../services/io/country-file.ts'
 import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
 import { lostIn } from '../releases/compare-json.ts'
 import { releasesWith } from '../releases/recordings.ts'
+import { unlisted } from '../releases/removed-names.ts'
 import * as sample from '../releases/sample-network.ts'
 import { needsEngine, openReleasedNetwork, type ReleasedNetwork } from './released-network.ts'
 
 /** A counter appears with its first event, and only some builds know their commit. */
-const transient = /\/inxt\/status\.(counts\.|commit:)/
+const transient = /\/inxt\/status response\.(counts\.|commit:)/
 
 for (const version of releasesWith('data.tar.gz'))
   describe(`the network of release ${version}`, () => {
@@ -46,14 +47,17 @@ for (const version of releasesWith('data.tar.gz'))
       assert.deepEqual(await network.lostOutputs(line => !needsEngine(line)), [])
     })
 
-    test('responses have the same fields', async () => {
-      const responses = await sample.callPublicRoutes(network.folder)
-      const lost = lostIn(network.recorded('responses.json'), responses, () => false)
-      assert.deepEqual(
-        lost.filter(line => !transient.test(line)),
-        [],
-      )
-    })
+    if (releasesWith('routes.txt').includes(version))
+      test('responses have the same fields', async () => {
+        const responses = await sample.callPublicRoutes(network.folder)
+        const lost = Object.entries(network.recorded('responses.json')).flatMap(([route, json]) =>
+          lostIn(json, responses[route], () => false, `route ${route} response`),
+        )
+        assert.deepEqual(
+          unlisted(lost).filter(line => !transient.test(line)),
+          [],
+        )
+      })
 
     test('only a version of release 0.4.0 keeps the defaults of that release', () => {
       const { content: cid } = network.recorded('outputs.json')['name show shop']

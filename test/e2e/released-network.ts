@@ -12,6 +12,7 @@ import { temporaryFolder } from '../harness/place.ts'
 import { outputOf, projectRoot } from '../harness/processes.ts'
 import { lostIn } from '../releases/compare-json.ts'
 import { folderOfRelease, type RecordedFile, readRecorded } from '../releases/recordings.ts'
+import { unlisted } from '../releases/removed-names.ts'
 import * as sample from '../releases/sample-network.ts'
 import { startCommandProcess } from './command-process.ts'
 
@@ -70,7 +71,7 @@ export async function openReleasedNetwork(
       const mustEqual = (path: string) => !sample.stateCommands.includes(line) && !wording.test(path)
       if (isWanted(line)) lost.push(...lostIn(output, withoutTokens(await run('ada', line)), mustEqual, line))
     }
-    return lost
+    return unlisted(lost.map(line => `output ${line}`))
   }
   return {
     folder,

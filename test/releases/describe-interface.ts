@@ -9,7 +9,7 @@ import type { ApiTable } from '../manual/api-tables.ts'
 import { fieldsOf } from './schema-fields.ts'
 
 /** A number is an argument, `!` means required, `<>` takes a value, and `=` gives the default. */
-export function signatureOf(command: Command): string[] {
+function signatureOf(command: Command): string[] {
   const withDefault = (term: string, value: unknown): string =>
     value === undefined || value === false ? term : `${term}=${JSON.stringify(value)}`
   const positionals = command.registeredArguments.map(({ required, variadic, defaultValue }, index) =>

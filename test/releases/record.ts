@@ -1,5 +1,5 @@
 // `npm run record-release -- COMMIT`: records what a release offers and stores, by running its own program. The
-// recording goes into a folder beside this file (docs/internals/earlier-releases.md).
+// recording goes into a folder beside this file.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

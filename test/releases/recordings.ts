@@ -1,10 +1,10 @@
-// The recordings of releases: one folder for each, named after its version (docs/internals/earlier-releases.md).
+// The recordings of releases: one folder for each, named after its version.
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** The recordings before 0.4.0 have only some of these. */
+/** Only the previous release has all of these. Older ones keep their data, and what that data must show. */
 export type RecordedFile =
   | 'release.json'
   | 'commands.txt'
