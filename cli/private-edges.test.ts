@@ -5,18 +5,14 @@ import { Wallet } from 'ethers/wallet'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { silentLog } from '../base/io/log.ts'
 import { keyText } from '../base/io/pinned/key-certificate.ts'
-import { askOpenEdgesWith, plainQuestion } from '../base/io/pinned/plain-consent.ts'
 import { createMeter } from '../base/meter.ts'
 import { openFunctionLog } from '../client/functions/function-log.ts'
 import { PrivateEdges } from '../client/io/private-edges.ts'
-import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
 import { createLogRoute } from '../daemon/http/log-route.ts'
 import type { Content } from '../edge/dependencies.ts'
 import { createIngress } from '../edge/ingress.ts'
 import { serveHttp } from '../edge/io/server.ts'
-import { allowsPlain } from '../overlay/io/allows-plain.ts'
 import { identityOf } from '../overlay/io/identity.ts'
-import { TestEdges } from '../overlay/io/testing-channel.ts'
 import {
   encodeGrant,
   type GrantHolder,
@@ -32,18 +28,13 @@ const network = '1:0xaa'
 const denied = { code: 'access/denied' }
 
 function createNetwork(t: TestContext, scopes = '') {
-  const edges = new TestEdges()
-  t.after(() => edges[Symbol.asyncDispose]())
   const records = { read: async () => scopes, version: async () => '' }
   const access = accessFor(() => [owner, deployKey], { records })
   const plainRequests: string[] = []
-  const registered: { address: string; httpPort: number; overlayPort: number; peerKey: string }[] = []
-  askOpenEdgesWith(allowsPlain)
-  const add = async (release: 'current' | 'TLS blocked' | '0.4.0' | '0.2.0' = 'current') => {
-    const { channel, host, identity } = await edges.add({ isEarlier: release === '0.2.0' })
-    if (release !== '0.4.0')
-      channel.listen(plainQuestion, { isPublic: true, accept: () => stream => stream.end() })
-    const address = host.address.host
+  const registered: { address: string; httpPort: number; peerKey: string }[] = []
+  const add = async ({ hasTls = true } = {}) => {
+    const { privateKey } = generateKeyPairSync('ed25519')
+    const address = `127.0.0.${registered.length + 2}`
     const granted = createGrantCheck({ access, now: Date.now }, { countSignature() {} })
     const routes = createLogRoute(
       { functionLog: () => [{ id: 1, at: 1, level: 'log', text: 'private' }] },
@@ -59,7 +50,6 @@ function createNetwork(t: TestContext, scopes = '') {
       sites,
       content: {} as Content,
     })
-    serveApiOverChannel(channel, address, ingress, silentLog)
     const plain: typeof ingress = request => {
       if (request.peer === undefined && request.target.includes('shop')) plainRequests.push(address)
       return ingress(request)
@@ -70,21 +60,17 @@ function createNetwork(t: TestContext, scopes = '') {
       ingress: plain,
       log: silentLog,
       meter,
-      identity: release === 'current' ? identity.key : undefined,
+      identity: hasTls ? privateKey : undefined,
     })
     t.after(() => server.close(0))
     const edge = { address, httpPort: server.port }
-    registered.push({ ...edge, overlayPort: host.address.port, peerKey: keyText(identity.key) })
+    registered.push({ ...edge, peerKey: keyText(privateKey) })
     return edge
   }
-  const connect = async (): Promise<PrivateEdges> => {
-    const channel = new PrivateEdges(network, registered)
-    t.after(() => channel[Symbol.asyncDispose]())
-    return channel
-  }
+  const connect = () => new PrivateEdges(network, registered)
   const readLogs = async (asked: readonly EdgeEndpoint[]) => {
     const warnings: string[] = []
-    const way = (await connect()).wayTo(asked)
+    const way = connect().wayTo(asked)
     const wallet = { sign: (text: string) => owner.signMessage(text) }
     const onMissing = ({ message }: Error) => warnings.push(message)
     const lines = await openFunctionLog({ ...way, wallet, name: 'shop', now: Date.now, onMissing })()
@@ -103,37 +89,34 @@ function askLogs(edge: EdgeEndpoint, holder: GrantHolder | undefined, signer = o
   return callEdge(edge, publisherApi.logs, { params: { name: 'shop' }, authorization })
 }
 
-test('logs travel encrypted, and an edge older than 0.3.0 is named instead of asked', async t => {
+test('logs travel encrypted, and an edge without TLS is named instead of asked', async t => {
   const { add, readLogs, plainRequests } = createNetwork(t)
-  const [current, previous, earlier] = [await add(), await add('0.4.0'), await add('0.2.0')]
-  const mixed = await readLogs([earlier, current, previous])
-  assert.deepEqual([mixed.from.sort(), plainRequests], [[current.address, previous.address], []])
-  assert.match(mixed.warnings.join(), /before 0\.3\.0/)
-  await assert.rejects(readLogs([earlier]), { hint: /Upgrade all edges to release 0\.3\.0 first/ })
-  assert.deepEqual(plainRequests, [])
+  const [edge, blocked] = [await add(), await add({ hasTls: false })]
+  const { from, warnings } = await readLogs([blocked, edge])
+  assert.deepEqual([from, plainRequests], [[edge.address], []])
+  assert.ok(warnings.join().includes(blocked.address))
+})
+
+test('logs travel encrypted if several keys claim the address of an edge', async t => {
+  const { add, readLogs, plainRequests, registered } = createNetwork(t)
+  const edge = await add()
+  registered.unshift({ ...edge, peerKey: keyText(generateKeyPairSync('ed25519').privateKey) })
+  assert.deepEqual([(await readLogs([edge])).from, plainRequests], [[edge.address], []])
 })
 
 test('nothing is sent to an address where the registered key does not answer', async t => {
   const { add, readLogs, plainRequests, registered } = createNetwork(t)
-  const [other] = [await add(), await add('TLS blocked')]
+  const [other] = [await add(), await add({ hasTls: false })]
   await assert.rejects(askLogs(registered[1]!, undefined), { code: 'net/unreachable' })
   registered[0]!.peerKey = registered[1]!.peerKey
   await assert.rejects(readLogs([other]), { code: 'net/unreachable' })
   assert.deepEqual(plainRequests, [])
 })
 
-test('an edge of 0.4.0 gets no plain request without its overlay port, which the error names', async t => {
-  const { add, plainRequests, registered } = createNetwork(t)
-  await add('0.4.0')
-  const edge = { ...registered[0]!, overlayPort: 1 }
-  await assert.rejects(askLogs(edge, undefined), { code: 'net/unreachable', message: /its port 1, or use/ })
-  assert.deepEqual(plainRequests, [])
-})
-
 test('a grant works only for its holder and in its network', async t => {
   const { add, connect } = createNetwork(t)
   const edge = await add()
-  const command = await connect()
+  const command = connect()
   const thief = identityOf(generateKeyPairSync('ed25519').privateKey)
   const asThief = { ...command.encrypted(edge), ownKey: thief.key }
   const { holder } = command

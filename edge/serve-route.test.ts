@@ -22,7 +22,7 @@ const api = defineRoutes({
     method: 'GET',
     path: '/closed',
     summary: 'Names the caller.',
-    caller: 'edge',
+    caller: 'partner',
     response: v.string(),
   },
 })
@@ -69,7 +69,7 @@ test('the handler of a closed route runs only after the check of its caller', as
     if (client === '192.0.2.1') return 'first edge'
     throw new Fault('access/denied', 'this is no edge')
   }
-  const routes = serve(api.closed, { caller: 'edge', check }, ({ caller }) => caller)
+  const routes = serve(api.closed, { caller: 'partner', check }, ({ caller }) => caller)
   assert.equal(await callRoute(routes, api.closed), 'first edge')
   await assert.rejects(callRoute(routes, api.closed, { client: '192.0.2.2' }), { code: 'access/denied' })
 })

@@ -77,34 +77,6 @@ export const peerApi = defineRoutes({
       penaltyMs: nonNegative,
     }),
   },
-  certificate: {
-    method: 'GET',
-    path: '/inxt/certificates/<host>',
-    summary: 'Returns the sealed certificate of a host to an edge of release 0.2.0 that may serve the host.',
-    caller: 'edge',
-    query: v.object({
-      for: about(v.optional(v.string(), ''), 'The peer id, time and signature of the caller.'),
-    }),
-    response: v.object({
-      letter: about(v.string(), 'The sealed certificate and key, in base64url.'),
-      proof: about(v.string(), 'The signature of the edge that responds.'),
-    }),
-  },
-  values: {
-    method: 'POST',
-    path: '/inxt/values',
-    summary: 'Answers a sealed question about the key-value store, for an edge of release 0.2.0.',
-    caller: 'edge',
-    bytesMax: 2 * 1024 * 1024,
-    body: 'application/octet-stream',
-    response: v.object({
-      answer: about(v.string(), 'The sealed answer, in base64.'),
-      isKeyKept: about(
-        v.optional(v.boolean(), false),
-        'The caller may use the same key for further questions.',
-      ),
-    }),
-  },
 })
 
 export type LoadResponse = ResponseOf<typeof peerApi.load>

@@ -18,7 +18,6 @@ export const callers = {
   pinner:
     'Whoever sends `Authorization: Bearer KEY` with the pinning key, or with a key of a private network.',
   account: 'An account that signs for one encrypted channel.',
-  edge: 'A registered edge that proves its key.',
   partner: 'Another team that proves the key of its invitation or its partnership.',
 } as const
 
@@ -38,7 +37,7 @@ export type GrantAction =
 
 /** A route that acts for a site names the action that its caller needs (registry-contract/names/rights.ts). */
 type Access =
-  | { readonly caller: OpenCaller | 'member' | 'account' | 'edge' | 'partner'; readonly action?: undefined }
+  | { readonly caller: OpenCaller | 'member' | 'account' | 'partner'; readonly action?: undefined }
   | { readonly caller: 'publisher'; readonly action: GrantAction }
   | { readonly caller: 'signer'; readonly action: 'secrets' | 'manage' }
   | { readonly caller: 'purger'; readonly action: 'purge' }

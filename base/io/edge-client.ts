@@ -7,7 +7,6 @@ import { LRUCache } from 'lru-cache'
 import type { RegisteredEdge } from '../api/edge.ts'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
-import { boundedCache } from '../cache-bound.ts'
 import { Fault, isFault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
 import { delay } from './clock.ts'
@@ -23,19 +22,18 @@ import { secretHeaders } from './local-secret.ts'
 import { dialEdge, type EdgeAddress, edgeOrigin, reachedAddress } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { graceMs, MultiplexedConnection } from './pinned/multiplexed-connection.ts'
-import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
 
 /** Without `peerKey`, calls use plain HTTP. That suits a process on this machine. */
 export interface EdgeEndpoint extends EdgeAddress {
   /** Marks an edge from an old profile, which may be asked only for what is public. */
   readonly lacksKey?: boolean
-  /** Opens a stream of libp2p, which replaces plain HTTP at an edge without pinned TLS. */
-  readonly connect?: () => Promise<Duplex>
+  /** Opens pinned TLS without `peerKey`, where any of several keys may answer. */
+  readonly connect?: () => Promise<TLSSocket>
 }
 
 export function endpointOf(edge: RegisteredEdge) {
-  const { addresses, dnsPort, httpPort, httpsPort, overlayPort, peerKey } = edge
-  return { address: addresses[0] ?? '', dnsPort, httpPort, httpsPort, overlayPort, peerKey }
+  const { addresses, dnsPort, httpPort, httpsPort, peerKey } = edge
+  return { address: addresses[0] ?? '', dnsPort, httpPort, httpsPort, peerKey }
 }
 
 interface CallOptions {
@@ -124,16 +122,13 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
   return { status: response.status, text: response.body.toString('utf8') }
 }
 
-/** Edges that have consented to plain HTTP. TLS is tried again soon, because their proxy may be repaired. */
-const earlierEdges = boundedCache<string, true>(10_000, { ttl: 10_000 })
-const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
 const sharedConnections = new LRUCache<string, MultiplexedConnection>({ max: 256 })
 const connectionKey = (edge: EdgeEndpoint): string => `${edgeOrigin(edge)} ${edge.peerKey}`
 
 /** Makes later calls to this edge share one connection, if the edge supports that. */
 export function shareConnection(edge: EdgeEndpoint): void {
-  if (sharedConnections.has(connectionKey(edge))) return
+  if (edge.peerKey === undefined || sharedConnections.has(connectionKey(edge))) return
   const dial = (address: EdgeAddress, signal: AbortSignal) =>
     openPinned({ ...address, offersHttp2: true }, dialMs, signal)
   sharedConnections.set(connectionKey(edge), new MultiplexedConnection(dial))
@@ -148,22 +143,11 @@ function sharedConnectionTo(edge: EdgeEndpoint): MultiplexedConnection | undefin
   return edge.ownKey === undefined ? sharedConnections.get(connectionKey(edge)) : undefined
 }
 
-/** Returns undefined if the edge has no known key, or has consented to plain HTTP. */
-async function openPinned(
-  edge: EdgeEndpoint,
-  timeoutMs: number,
-  signal?: AbortSignal,
-): Promise<TLSSocket | undefined> {
-  const { peerKey } = edge
-  if (peerKey === undefined || earlierEdges.has(peerKey)) return undefined
+async function openPinned(edge: EdgeEndpoint, timeoutMs: number, signal?: AbortSignal): Promise<TLSSocket> {
   const late = new AbortController()
   const timer = setTimeout(() => late.abort(), timeoutMs)
-  const socket = await dialEdge(edge, signal ? AbortSignal.any([signal, late.signal]) : late.signal, stop =>
-    requirePlainConsent(edge, peerKey, stop),
-  ).finally(() => clearTimeout(timer))
-  if (socket === undefined) earlierEdges.set(peerKey, true)
-  else forgetConsent(peerKey)
-  return socket
+  const stop = signal ? AbortSignal.any([signal, late.signal]) : late.signal
+  return dialEdge(edge, stop).finally(() => clearTimeout(timer))
 }
 
 /** The transport of all calls. Rejects as `HttpClient.request`, or with the Fault of `edge.connect`. */
@@ -178,24 +162,14 @@ export async function requestEdge(
   const shared = sharedConnectionTo(edge)
   const response = shared && (await shared.request(edge, target, options))
   if (response !== undefined) return response
-  if (peerKey !== undefined && !earlierEdges.has(peerKey)) {
+  if (peerKey !== undefined) {
     const { totalMs = dialMs, connectMs = totalMs, signal } = options
     const connect = async (): Promise<Duplex> =>
-      shared?.takeSpare() ??
-      (await openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)) ??
-      Promise.reject(isEarlier)
-    try {
-      return await through.request(url, {
-        ...options,
-        connect,
-        pool: `${peerKey} ${ownKey && keyText(ownKey)}`,
-      })
-    } catch (error) {
-      if (error !== isEarlier) throw error
-    }
+      shared?.takeSpare() ?? openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)
+    return through.request(url, { ...options, connect, pool: `${peerKey} ${ownKey && keyText(ownKey)}` })
   }
   const isPrivate = options.body?.length || options.headers?.['authorization'] || options.headers?.['cookie']
-  if (edge.lacksKey && peerKey === undefined && edge.connect === undefined && isPrivate)
+  if (edge.lacksKey && edge.connect === undefined && isPrivate)
     throw new Error('the key of this edge is unknown, because the registry could not be read')
   const stream = options.stream ?? (await edge.connect?.())
   const hasOwnConnection = stream !== undefined || options.connect !== undefined
@@ -205,15 +179,17 @@ export async function requestEdge(
   })
 }
 
-/** False means that the edge has proved its key in a handshake. Fault net/unreachable. */
-export async function isEarlierEdge(edge: EdgeEndpoint): Promise<boolean> {
-  if (sharedConnectionTo(edge)?.isOpen) return false
-  const socket = await openPinned(edge, dialMs / 2).catch(cause => unreachable(edge, cause))
-  socket?.destroy()
-  return socket === undefined
+/** Opens pinned TLS. Fault net/unreachable. */
+export function connectToEdge(edge: EdgeEndpoint & { readonly peerKey: string }): Promise<TLSSocket> {
+  return openPinned(edge, dialMs / 2).catch(cause => unreachable(edge, cause))
 }
 
-/** Opens a route that has `upgrade`. Without pinned TLS, the stream is not encrypted. Fault net/unreachable. */
+/** Resolves if the key of the edge answers at its address. Fault net/unreachable. */
+export async function proveKey(edge: EdgeEndpoint & { readonly peerKey: string }): Promise<void> {
+  if (!sharedConnectionTo(edge)?.isOpen) (await connectToEdge(edge)).destroy()
+}
+
+/** Opens a route that has `upgrade`. Fault net/unreachable. */
 export async function upgradeAt(
   edge: EdgeEndpoint,
   target: string,
@@ -223,7 +199,10 @@ export async function upgradeAt(
 ): Promise<Duplex> {
   try {
     const { address, httpPort } = reachedAddress(edge)
-    const socket = (await openPinned(edge, timeoutMs)) ?? createConnection(httpPort, address)
+    const socket =
+      edge.peerKey === undefined
+        ? ((await edge.connect?.()) ?? createConnection(httpPort, address))
+        : await openPinned(edge, timeoutMs)
     const fields = { ...headers, upgrade: protocol }
     return await upgrade(socket, edgeOrigin(edge) + target, fields, AbortSignal.timeout(timeoutMs))
   } catch (cause) {

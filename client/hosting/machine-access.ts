@@ -4,12 +4,12 @@ import { createHash } from 'node:crypto'
 import type { Writable } from 'node:stream'
 import { targetOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint, isEarlierEdge, upgradeAt } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint, upgradeAt } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { hostingApi, type SessionRequest } from '../../services/hosting/api.ts'
 import { write } from '../../services/hosting/io/write-stream.ts'
-import { encodeFrame, kinds, readFrames, sessionService } from '../../services/hosting/session-frames.ts'
+import { encodeFrame, kinds, readFrames } from '../../services/hosting/session-frames.ts'
 import { refuseEarly } from '../access/refuse-early.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { labelOf } from '../operations/signed-request.ts'
@@ -78,9 +78,7 @@ export async function withMachine<T>(
       ...(await sign({ task })),
     })
     const route = hostingApi.sessionStream
-    const stream = (await isEarlierEdge(edge))
-      ? await channel.connect(machine.peer, sessionService, ticket)
-      : await upgradeAt(edge, targetOf(route, { params: { ticket } }), route.upgrade)
+    const stream = await upgradeAt(edge, targetOf(route, { params: { ticket } }), route.upgrade)
     const send = async (): Promise<void> => {
       for await (const bytes of input()) await write(stream, encodeFrame(kinds.input, bytes))
       await write(stream, encodeFrame(kinds.inputEnd))

@@ -9,18 +9,13 @@ import { Fault, isFault } from '../../base/fault.ts'
 import type { Modes } from '../../base/io/file.ts'
 import { readOptionalText, writeWhole } from '../../base/io/file.ts'
 import { noteSuffix } from '../../base/io/pinned/edge-hosts.ts'
-import { askOpenEdgesWith } from '../../base/io/pinned/plain-consent.ts'
 import type { Infer } from '../../base/schema.ts'
 import { hex, parse, wholeNumber } from '../../base/schema.ts'
 import { hasKey } from '../../base/text/endpoint-url.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
-import { allowsPlain } from '../../overlay/io/allows-plain.ts'
 import { isEdgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
-
-// Every client opens a profile before it calls an edge.
-askOpenEdgesWith(allowsPlain)
 
 export interface NetworkEdge {
   readonly number: number

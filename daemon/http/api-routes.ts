@@ -2,7 +2,6 @@
 
 import { join } from 'node:path'
 import type { HoldersResponse, RecordsResponse } from '../../base/api/edge.ts'
-import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -71,7 +70,7 @@ function routesOptions(
   { sites, served, rules, pull, collectUsage }: Pipeline,
 ): RoutesOptions {
   const { settings, meter } = context
-  const { network, content, privacy, certificates } = edge
+  const { network, content, privacy } = edge
   const isStored = (root: string): boolean => content.pinnedSites.isComplete(parseCid(root))
   return {
     visits: {
@@ -109,10 +108,6 @@ function routesOptions(
     preview: api.preview,
     isDenied: (name, root) => content.denied.hasName(name) || content.denied.has(root),
     ...content,
-    certificate: async (host, question) => {
-      if (certificates !== undefined) return certificates.sealedFor(host, question)
-      throw new Fault('certificate/refused', 'this edge does not order certificates')
-    },
     invite: inviterOf(context, network),
     siteBytesMax: settings['content.siteBytesMax'],
     storeBytesMax: settings['store.bytesMax'],

@@ -1,4 +1,4 @@
-// Serves the HTTP API over the encrypted channel, for other edges and for the commands of release 0.4.0.
+// Serves the HTTP API over the encrypted channel, over which edges fetch private blocks.
 
 import type { Log } from '../../base/io/log.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -23,6 +23,7 @@ export function serveApiOverChannel(
   const server = new StreamServer(err => log.error({ err }, 'a request of a command failed because of a bug'))
   const limiters = { inxt: new RateLimiter(requests), ipfs: new RateLimiter(blockRequests) }
   channel.listen('api', {
+    // Release 0.9.0 demands this: its commands come this way if several keys claim the address of the edge.
     isPublic: true,
     accept(from) {
       return stream =>

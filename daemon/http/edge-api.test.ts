@@ -119,7 +119,6 @@ function openEdge(
     isPublic: async () => true,
     holders: lookUp,
     records: lookUp,
-    certificate: async () => assert.fail('nobody asks'),
     invite() {},
     onStoreFull: () => edge.refusals++,
     now: () => now,

@@ -1,8 +1,6 @@
-// The edge's own HTTP interface: status, provider records, certificates, and uploads (base/api/edge.ts).
+// The edge's own HTTP interface: status, provider records and uploads (base/api/edge.ts).
 
 import { type EdgeStatus, edgeApi, type HoldersResponse, type RecordsResponse } from '../../base/api/edge.ts'
-import { peerApi } from '../../base/api/peers.ts'
-import type { ResponseOf } from '../../base/api/route.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -33,8 +31,6 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
   readonly isPublic: (root: string) => Promise<boolean>
   readonly records: (key: string) => Promise<RecordsResponse['records']>
-  /** Returns the certificate of a host, sealed for the edge that requests it. */
-  readonly certificate: (host: string, question: string) => Promise<ResponseOf<typeof peerApi.certificate>>
 }
 
 export function createRoutes(options: RoutesOptions): Routes {
@@ -60,15 +56,6 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...serve(edgeApi.records, async ({ query: { key }, client }) => ({
       records: await limits.lookUp(client, `key ${key}`, () => options.records(key)),
     })),
-    // The caller's proof is checked in the same step that seals the certificate for its key.
-    ...serve(
-      peerApi.certificate,
-      {
-        caller: 'edge',
-        check: ({ params, query }) => options.certificate(params['host']!, query.get('for') ?? ''),
-      },
-      ({ caller: sealed }) => sealed,
-    ),
     ...listedBlocksRoute(options.blocks),
     ...createUploadRoutes(options, granted),
     ...createUsageRoute(options, granted),

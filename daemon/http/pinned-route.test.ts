@@ -8,10 +8,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { type TestContext, test } from 'node:test'
 import { createServer as createTlsServer } from 'node:tls'
 import * as v from 'valibot'
-import { chainApi } from '../../base/api/chain.ts'
 import { defineRoutes } from '../../base/api/route.ts'
 import { fromHex } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { openTcp } from '../../base/io/https-proxy.ts'
@@ -23,15 +21,12 @@ import { keyCertificate, keyText, processKey, remoteKeyOf } from '../../base/io/
 import { onProxyBypass } from '../../base/io/proxy-warning.ts'
 import { createMeter } from '../../base/meter.ts'
 import { serverHost } from '../../base/text/server-host.ts'
-import type { Settings } from '../../config/all-settings.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
-import { rpcText, signText } from '../../registry-contract/built-in/signatures.ts'
-import { needsPlainCalls } from '../../services/access/plain-calls.ts'
 import { pinnedRoute } from './pinned-route.ts'
 
 const [address, distant, secret] = ['127.0.0.1', '192.0.2.1', 'a private text']
@@ -51,17 +46,12 @@ const api = defineRoutes({
 })
 const who = (edge: EdgeEndpoint, body = secret) => callEdge(edge, api.who, { body, timeoutMs: 60_000 })
 
-async function startEdge(t: TestContext, isEarlier = false) {
+async function startEdge(t: TestContext) {
   const [key, meter] = [newKey(), createMeter()]
   const ownHosts = [address, distant, proxied, serverHost(keyText(key), 'cdn.example')]
   const routes = {
     ...serve(api.who, ({ peer = 'in clear' }) => peer),
-    ...serve(chainApi.rpc, ({ body }) => {
-      if (!isEarlier) throw new Fault('net/unreachable', 'no consent')
-      const signature = signText(key, 'rpc', rpcText(body, { result: {} }, ''))
-      return { jsonrpc: '2.0', id: body.id, result: {}, edges: '', signature }
-    }),
-    ...(!isEarlier && pinnedRoute(key, ownHosts, request => ingress(request), silentLog)),
+    ...pinnedRoute(key, ownHosts, request => ingress(request), silentLog),
   }
   const sites = { find: () => 'unknown' as const }
   const ingress: Handler = createIngress({
@@ -78,7 +68,7 @@ async function startEdge(t: TestContext, isEarlier = false) {
     ingress,
     log: silentLog,
     meter,
-    identity: isEarlier ? undefined : key,
+    identity: key,
   })
   t.after(() => server.close(0))
   return { address, httpPort: server.port, peerKey: keyText(key) }
@@ -116,22 +106,15 @@ test('both sides prove their keys, and a relay reads nothing', async t => {
   assert.ok(seen.join('').includes(secret))
 })
 
-test('only the edge itself can ask for plain HTTP', async t => {
-  const [edge, earlier, seen] = [await startEdge(t), await startEdge(t, true), [] as string[]]
+test('nothing is sent through a front that passes neither TLS nor the upgrade', async t => {
+  const [edge, seen] = [await startEdge(t), [] as string[]]
   const withoutTls = (text: string) =>
     text[0] === '\x16' ? '?\r\n\r\n' : text.replace(/upgrade: .*\r\n/, '')
   const httpPort = await listen(t, createServer(relayTo(edge.httpPort, seen, withoutTls)))
-  await assert.rejects(who({ ...edge, httpPort }), unreachable)
+  const fault = { ...unreachable, message: /must pass on the Upgrade of \/inxt\/pinned/ }
+  await assert.rejects(who({ ...edge, httpPort }), fault)
+  await assert.rejects(keyAt({ ...edge, httpPort }), fault)
   assert.ok(!seen.join('').includes(secret))
-  await assert.rejects(who({ ...earlier, peerKey: edge.peerKey }), unreachable)
-  assert.equal(await who(earlier), 'in clear')
-
-  const needsPlainAt = (port: number) =>
-    needsPlainCalls({
-      log: silentLog,
-      settings: { 'edge.address': address, 'http.port': port, 'http.tlsPort': 0 } as Settings,
-    })
-  assert.deepEqual([await needsPlainAt(edge.httpPort), await needsPlainAt(httpPort)], [false, true])
 })
 
 test('a front that ends TLS carries the API, but cannot read it', async t => {
@@ -218,8 +201,8 @@ test('a useless HTTPS_PROXY is bypassed with one warning, and the key is still p
     env.https_proxy = `${scheme}://ada:secret@${address}:${port}`
     await assert.rejects(dialEdge({ ...place, peerKey: keyText(newKey()) }, t.signal), /expected key/)
     const socket = await dialEdge({ ...place, peerKey: edge.peerKey }, t.signal)
-    assert.equal(remoteKeyOf(socket!), edge.peerKey)
-    socket!.destroy()
+    assert.equal(remoteKeyOf(socket), edge.peerKey)
+    socket.destroy()
     assert.equal(warnings.length, 1)
     assert.match(warnings[0]!, reason)
     assert.doesNotMatch(warnings.pop()!, /secret/)
@@ -275,8 +258,8 @@ test('a proxy that inspects TLS and allows only names carries the API, but canno
   )
   refusal = undefined
   const socket = await dialEdge(walled, t.signal)
-  assert.equal(remoteKeyOf(socket!), edge.peerKey)
-  socket!.destroy()
+  assert.equal(remoteKeyOf(socket), edge.peerKey)
+  socket.destroy()
   const impostor = `${edge.peerKey.slice(0, 10)}${keyText(newKey()).slice(10)}`
   await assert.rejects(who({ ...walled, peerKey: impostor }), /does not have the expected key/)
   assert.deepEqual(warnings, [])

@@ -4,10 +4,8 @@
 import { join } from 'node:path'
 import type { OverlayStatus } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { askOpenEdgesWith, plainQuestion } from '../../base/io/pinned/plain-consent.ts'
 import { memoize } from '../../base/memoize.ts'
 import { noLabel } from '../../overlay/coordinates/coordinate.ts'
-import { allowsPlain } from '../../overlay/io/allows-plain.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { openHost } from '../../overlay/io/libp2p-host.ts'
 import { PeerChannel } from '../../overlay/io/peer-channel.ts'
@@ -18,7 +16,6 @@ import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { ValidationOptions } from '../../overlay/records/validate-record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
-import { needsPlainCalls } from '../../services/access/plain-calls.ts'
 import { type EdgeContext, overlayListenAddress } from '../../services/edge-context.ts'
 import { withPeer } from '../../services/live-edges.ts'
 import { openGossip } from './gossip.ts'
@@ -40,19 +37,8 @@ export async function openOverlay(
   const identity = await openIdentity(join(folder, 'identity.pem'))
   const verify = createVerify()
   const channel = createChannel(context, registry)
-  askOpenEdgesWith(allowsPlain)
-  // Before the host starts: an edge without this service counts as one of 0.4.0.
-  channel.listen(plainQuestion, {
-    isPublic: true,
-    accept() {
-      return async stream => {
-        stream.resume()
-        // One byte means yes, and none means no.
-        const length = (await needsPlainCalls(context)) ? 1 : 0
-        return stream.end(new Uint8Array(length))
-      }
-    },
-  })
+  // Release 0.9.0 demands this service. It takes an edge without it for one that may be called over plain HTTP.
+  channel.listen('plain-http', { accept: () => stream => void stream.end().resume() })
   const listenHost = overlayListenAddress(settings)
   const host = await openHost({
     identity,

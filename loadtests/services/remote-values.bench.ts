@@ -7,7 +7,6 @@
 import { silentLog } from '../../base/io/log.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import { type TestEdge, TestEdges } from '../../overlay/io/testing-channel.ts'
-import type { ExchangeHost } from '../../services/key-value/earlier-releases/value-route.ts'
 import { openSqliteStore } from '../../services/key-value/io/sqlite-store.ts'
 import { createValueExchange } from '../../services/key-value/io/value-exchange.ts'
 import { ReplicatedValues } from '../../services/key-value/replicated-values.ts'
@@ -20,7 +19,7 @@ const near = await edges.add()
 const far = await edges.add()
 
 async function open({ peer, channel }: TestEdge) {
-  const host = { date: Date.now, log: silentLog, peers: { channel } } as unknown as ExchangeHost
+  const host = { log: silentLog, peers: { channel } }
   const { ask } = createValueExchange(
     host,
     () => true,

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net'
 import { test } from 'node:test'
 import { multiaddr } from '@multiformats/multiaddr'
 import { eventually } from '../../base/io/eventually.ts'
-import { openClientNode, openHost } from './libp2p-host.ts'
+import { openHost } from './libp2p-host.ts'
 import { freshIdentity } from './testing-identity.ts'
 
 async function openLimited(connectionsPerNetworkMax: number) {
@@ -60,17 +60,5 @@ test('the Fault names the cause if a host cannot listen', async () => {
     await behindNat.close()
   } finally {
     await host.close()
-  }
-})
-
-test('a client node opens connections and accepts none', async () => {
-  const host = await openLimited(4)
-  const client = await openClientNode()
-  try {
-    const to = multiaddr(`/ip4/127.0.0.1/tcp/${host.address.port}/p2p/${host.node.peerId}`)
-    assert.equal((await client.dial(to)).status, 'open')
-    assert.deepEqual(client.getMultiaddrs(), [])
-  } finally {
-    await Promise.all([client.stop(), host.close()])
   }
 })

@@ -8,8 +8,7 @@
 import { identify } from '@libp2p/identify'
 import { noise } from '@libp2p/noise'
 import { ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
-import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p'
+import { createLibp2p, type Libp2p } from 'libp2p'
 import type { Address } from '../peer-address.ts'
 import type { Identity } from './identity.ts'
 import { OverlayPort } from './overlay-port.ts'
@@ -37,29 +36,6 @@ const earlyStreamsMax = 1000
 /** libp2p reads the record of a peer when it tells the protocols that the peer has left. */
 const forgetMs = 2000
 
-const streamOptions = () =>
-  ({
-    connectionEncrypters: [noise()],
-    streamMuxers: [
-      quietYamux({
-        maxEarlyStreams: earlyStreamsMax,
-        streamOptions: { maxStreamWindowSize: streamWindowBytes },
-      }),
-    ],
-  }) satisfies Libp2pOptions
-
-/** A node that only opens connections, by default with a new key. Commands use it for edges of 0.4.0. */
-export function openClientNode(identity?: Identity): Promise<Libp2p> {
-  const connectionsMax = 10_000
-  return createLibp2p({
-    ...(identity && { privateKey: identity.privateKey }),
-    transports: [tcp()],
-    ...streamOptions(),
-    connectionManager: { maxConnections: connectionsMax, maxDialQueueLength: connectionsMax },
-    connectionMonitor: { enabled: false },
-  })
-}
-
 /** Port 0 selects any free port. Throws `net/port-taken`, or `config/invalid` for an unusable address. */
 export async function openHost(options: HostOptions): Promise<Host> {
   const { identity, host, port, listenHost = host, connectionsMax = 1024 } = options
@@ -70,7 +46,13 @@ export async function openHost(options: HostOptions): Promise<Host> {
     start: false,
     addresses: { listen: [`/ip4/${listenHost}/tcp/${port}`] },
     transports: [overlayPort.transport],
-    ...streamOptions(),
+    connectionEncrypters: [noise()],
+    streamMuxers: [
+      quietYamux({
+        maxEarlyStreams: earlyStreamsMax,
+        streamOptions: { maxStreamWindowSize: streamWindowBytes },
+      }),
+    ],
     connectionManager: {
       maxConnections: connectionsMax,
       inboundConnectionThreshold: Number.POSITIVE_INFINITY,

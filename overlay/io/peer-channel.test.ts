@@ -9,7 +9,6 @@ import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import type { ChannelStream } from './channel-stream.ts'
-import { EarlierEdgeFault } from './peer-channel.ts'
 import { PeerRequests, type RequestService } from './peer-requests.ts'
 import { type TestEdge, TestEdges } from './testing-channel.ts'
 
@@ -85,24 +84,6 @@ test('a peer that is no edge reaches only public services', async () => {
   const open = await edges.add()
   greet(open, true)
   assert.match(await text(await stranger.channel.connect(open.peer, 'greeting', 'hello')), /^hello/)
-})
-
-test('only the edge itself can say that it is of an earlier release', async () => {
-  await using edges = new TestEdges()
-  const [a, current, earlier] = [await edges.add(), await edges.add(), await edges.add({ isEarlier: true })]
-  const isEarlier = (peer: string): Promise<boolean> =>
-    a.channel.connect(peer, 'greeting').then(
-      () => assert.fail('connected'),
-      error => error instanceof EarlierEdgeFault,
-    )
-  assert.deepEqual([await isEarlier(earlier.peer), await isEarlier(earlier.peer)], [true, true])
-  const { address } = current.host
-  edges.addresses.set(current.peer, earlier.host.address)
-  assert.equal(await isEarlier(current.peer), false, 'an earlier edge answers in its place')
-  edges.addresses.set(current.peer, address)
-  assert.equal(await isEarlier(current.peer), false, 'it is starting, and has no services yet')
-  await current.host.close()
-  assert.equal(await isEarlier(current.peer), false, 'its port is closed')
 })
 
 test('nothing is readable on the way, and a small request takes one packet in each direction', async () => {

@@ -5,8 +5,7 @@
 // a registry entry and gossip are signed by the edge, and a TCP connection is not. Every stream begins with a message
 // that names a service and a subject, and the other side accepts or refuses it (channel-messages.ts).
 //
-// Whether a peer has the channel is negotiated inside Noise, so a third party cannot make an edge look older than it
-// is. See docs/decisions/0026-one-channel-between-edges.md.
+// See docs/decisions/0026-one-channel-between-edges.md.
 
 import { once } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -35,7 +34,7 @@ export interface Caller {
 }
 
 export interface ChannelService {
-  /** Commands may use the service too. By default, only registered edges may. */
+  /** Anybody may use the service. By default, only registered edges may. */
   readonly isPublic?: boolean
   /** Returns the function that takes over the stream, or throws a Fault to refuse it. */
   accept(from: Caller, subject: string): (stream: ChannelStream) => void
@@ -60,16 +59,7 @@ export interface PeerChannelOptions {
   readonly onBug: (error: unknown) => void
 }
 
-/** The edge has proved its key and its address, and has said that it does not know the channel. */
-export class EarlierEdgeFault extends Fault {
-  constructor(host: string) {
-    super('net/unreachable', `${host} runs a release before 0.3.0, which has no encrypted channel`, {
-      hint: 'Upgrade all edges to release 0.3.0 first.',
-    })
-  }
-}
-
-/** The edge has the channel but not the service: it runs an earlier release, or is starting. */
+/** The edge does not offer the service, or is starting. */
 export class UnknownServiceFault extends Fault {}
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>
@@ -102,8 +92,8 @@ export class PeerChannel {
     this.listen(warmupService, { accept: () => sendWarmup })
   }
 
-  /** Call this before the node starts. A peer that finds the protocol missing takes this edge for an earlier one. */
-  async attach(node: Libp2p, port?: OverlayPort): Promise<void> {
+  /** Call this before the node starts. */
+  async attach(node: Libp2p, port: OverlayPort): Promise<void> {
     this.#node = node
     await node.handle(
       channelProtocol,
@@ -111,7 +101,6 @@ export class PeerChannel {
         void this.#accept(new MuxedStream(stream), { peer: `${from.remotePeer}`, address: hostOf(from) }),
       { maxInboundStreams: 2 * streamsMax, maxOutboundStreams: 2 * streamsMax },
     )
-    if (port === undefined) return
     this.#bulk = new BulkStreams(port)
     port.onTls = (socket, peer) => void this.#accept(socket, { peer, address: socket.remoteAddress ?? '' })
   }
@@ -180,7 +169,6 @@ export class PeerChannel {
 
   #skipReply(received: Buffer, connection: Connection): Buffer | undefined {
     const found = replyIn(received)
-    if (found === 'no channel') throw new EarlierEdgeFault(hostOf(connection))
     if (found?.[0].isError) throw refusalIn(found[0], hostOf(connection))
     return found?.[1]
   }

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { Fault, isFault } from '../../base/fault.ts'
-import { EarlierEdgeFault, UnknownServiceFault } from './peer-channel.ts'
+import { UnknownServiceFault } from './peer-channel.ts'
 import { proposal, replyIn } from './stream-opening.ts'
 import { type TestEdge, TestEdges } from './testing-channel.ts'
 
@@ -69,13 +69,12 @@ test('eager streams carry every byte and their end, also many at once', async ()
 
 test('the refusal of an eager stream is its error', async () => {
   await using edges = new TestEdges()
-  const [a, b, earlier] = [await edges.add(), await edges.add(), await edges.add({ isEarlier: true })]
+  const [a, b] = [await edges.add(), await edges.add()]
   echo(b)
   const ask = async ({ peer }: TestEdge, service: string, subject = ''): Promise<string> =>
     text((await a.channel.connect(peer, service, subject, eager)).end(Buffer.alloc(1_000_000)))
   await assert.rejects(ask(b, 'echo', 'closed'), { code: 'app/failed' })
   await assert.rejects(ask(b, 'other'), UnknownServiceFault)
-  await assert.rejects(ask(earlier, 'echo'), EarlierEdgeFault)
 })
 
 test('a reply may arrive in any pieces, and is bounded', () => {

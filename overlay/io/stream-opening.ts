@@ -9,17 +9,13 @@ import { type ChannelMessage, firstMessageIn } from './channel-messages.ts'
 export const channelProtocol = '/inxt/channel/1'
 export const replyBytesMax = 4096
 
-/** Lines of multistream-select, each after its length. */
-const linesOf = (name: string): Buffer =>
-  Buffer.from(`\x13/multistream/1.0.0\n${String.fromCharCode(name.length + 1)}${name}\n`)
-
-/** A peer that has the channel answers with the same bytes. */
-export const proposal = linesOf(channelProtocol)
-const rejection = linesOf('na')
+/** Lines of multistream-select, each after its length. The peer answers with the same bytes. */
+export const proposal = Buffer.from(
+  `\x13/multistream/1.0.0\n${String.fromCharCode(channelProtocol.length + 1)}${channelProtocol}\n`,
+)
 
 /** Returns the reply and the bytes after it, or undefined while it is incomplete. Throws if it is malformed. */
-export function replyIn(bytes: Buffer): [ChannelMessage, Buffer] | 'no channel' | undefined {
-  if (rejection.equals(bytes.subarray(0, rejection.length))) return 'no channel'
+export function replyIn(bytes: Buffer): [ChannelMessage, Buffer] | undefined {
   if (bytes.length < proposal.length) return undefined
   if (!proposal.equals(bytes.subarray(0, proposal.length))) throw new Error('the peer chose another protocol')
   return firstMessageIn(bytes.subarray(proposal.length), replyBytesMax)

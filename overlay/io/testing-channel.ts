@@ -1,4 +1,4 @@
-// A test helper: edges on loopback that have the channel, or are of a version without it.
+// A test helper: edges on loopback that have the channel.
 
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
@@ -19,7 +19,7 @@ export class TestEdges implements AsyncDisposable {
   readonly addresses = new Map<PeerId, Address>()
   readonly #hosts: Host[] = []
 
-  async add({ isEarlier = false } = {}): Promise<TestEdge> {
+  async add(): Promise<TestEdge> {
     const identity = await freshIdentity()
     const channel = new PeerChannel({
       addressOf: peer => this.addresses.get(peer),
@@ -31,7 +31,7 @@ export class TestEdges implements AsyncDisposable {
     const host = await openHost({
       identity,
       ...address,
-      prepare: async (node, port) => (isEarlier ? undefined : channel.attach(node, port)),
+      prepare: (node, port) => channel.attach(node, port),
     })
     this.#hosts.push(host)
     this.addresses.set(identity.id, host.address)

@@ -6,25 +6,16 @@ import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import type { Overlay } from '../../overlay/overlay.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { CertificateSharing, type SharingOptions } from './certificate-sharing.ts'
-import { EarlierCertificateRoute } from './earlier-releases/certificate-route.ts'
 
 /** The other edge waits 25 s for its own order (`shareWaitMs` in certificates.ts). */
 const timeoutMs = 30_000
 
 export class CertificateExchange {
   readonly sharing: CertificateSharing
-  readonly earlier: EarlierCertificateRoute
   readonly #requests: PeerRequests
 
   constructor(overlay: Overlay, options: SharingOptions, log: Log) {
     this.sharing = new CertificateSharing(options)
-    this.earlier = new EarlierCertificateRoute({
-      ...overlay,
-      mayHave: options.mayHave,
-      date: options.date,
-      verifyAddress: peer => overlay.channel.verify(peer),
-      give: (host, peer) => this.sharing.give(host, peer),
-    })
     this.#requests = new PeerRequests(overlay.channel, {
       name: 'certificates',
       bytesMax: 256 * 1024,

@@ -75,6 +75,6 @@ export class CertificateSharing {
   }
 }
 
-export function refusal(host: string, peer: PeerId, reason: string): Fault {
+function refusal(host: string, peer: PeerId, reason: string): Fault {
   return new Fault('certificate/refused', `no certificate for ${host} to ${peer.slice(-8)}: ${reason}`)
 }

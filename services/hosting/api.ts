@@ -210,13 +210,6 @@ export const hostingApi = defineRoutes({
     caller: 'anybody',
     response: 'application/octet-stream',
   },
-  connection: {
-    method: 'GET',
-    path: '/inxt/apps/<name>/connection',
-    summary: 'Opens an encrypted connection into the container of an application.',
-    caller: 'edge',
-    upgrade: 'inxt-app',
-  },
   command: {
     method: 'POST',
     path: '/inxt/apps/<name>/commands',

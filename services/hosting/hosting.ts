@@ -108,12 +108,12 @@ export async function openHosting(
   // No edge of an open network reads the descriptions of all applications.
   if (checks && host.isPrivateNetwork) checkApplications(host, checks, find, answer)
   const measured = startMeasuring(host)
+  acceptApplicationStreams(host, () => runner)
   return {
     routes: {
       ...machinesRoute(host, measured, peer => engineOf(states, peer)),
       ...orders.routes,
       ...appRoutes(answer),
-      ...acceptApplicationStreams(host, () => runner),
       ...applicationRoute(peers, find, states),
       ...sessionRoutes(host, (name, task) => requireRunner().prepareSession(name, task)),
       ...commandRoute({

@@ -7,7 +7,6 @@
 
 import { Fault } from '../../base/fault.ts'
 
-export const sessionService = 'application-session'
 export const kinds = { input: 0, inputEnd: 1, output: 2, errorOutput: 3, exit: 4 } as const
 
 const headBytes = 5

@@ -82,7 +82,6 @@ export async function openKeyValueService(
     keysOf: stores.keysOf,
     internalKeysOf: stores.internalKeysOf,
     routes: {
-      ...shared.routes,
       ...stores.routes,
       ...homeRoute(host, stores.homes),
       ...createValueRoutes(host, stores.keysOf, stores.isUnused),
@@ -167,7 +166,7 @@ export async function replicateValues(
   const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewReplicas(), onBug))
   followReplicas(host, values, copies)
   host.every(repairMs, 'repairing damaged values', () => regainValues(host, values))
-  return { store, values, watch, routes: exchange.routes }
+  return { store, values, watch }
 }
 
 function toShared({ tenures }: Host, question: Question): Question {

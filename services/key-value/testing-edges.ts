@@ -26,7 +26,7 @@ export class TestStores extends TestNetwork {
     const host = this.start(number, options)
     const values = await replicateValues(host, await this.disk(number), (_host, _serves, answer) => {
       this.#answers.set(host.peers.self, answer)
-      return { routes: {}, ask: (peer, question) => this.ask(peer, question) }
+      return { ask: (peer, question) => this.ask(peer, question) }
     })
     await host.tenures.endMigration()
     return { ...values, host }

@@ -220,17 +220,6 @@ describe('certificates of a network', { skip }, () => {
     assert.equal(await issued(), 1)
   })
 
-  test('a request without the signature of an edge gets no key', async () => {
-    const giver = orderers.get(apex)!
-    const [requested] = network.edges.filter(edge => edge !== giver) as [NetworkEdge]
-    const before = (await statusOf(giver)).certificates.letters.length
-    for (const question of [peers.get(requested), `${peers.get(requested)}~${Date.now()}~AAAA`]) {
-      const url = `http://${giver.address}/inxt/certificates/${apex}?for=${question}`
-      assert.match((await namespace.run('curl', ['-sS', url])).stdout, /certificate\/refused/)
-    }
-    assert.equal((await statusOf(giver)).certificates.letters.length, before)
-  })
-
   test('a renewal that the authority suggests is made early, and no handshake fails', async t => {
     const { edges } = network
     const old = await certificateAt(orderers.get(apex)!, apex)

@@ -288,12 +288,8 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
       const text = await response.text()
       assert.doesNotMatch(text, /"code":"http\/40[45]"/, `${path} is not served`)
       assert.equal(response.headers.has('access-control-allow-origin'), caller === 'page', path)
-      if (caller === 'publisher' || caller === 'edge')
-        assert.match(
-          text,
-          /^\{"code":"(access\/denied|(publish|certificate)\/refused|bytes\/malformed)"/,
-          path,
-        )
+      if (caller === 'publisher')
+        assert.match(text, /^\{"code":"(access\/denied|publish\/refused|bytes\/malformed)"/, path)
       if (!response.ok || typeof schema !== 'object') continue
       assert.deepEqual(
         parseJson(schema, text, 'edge/failed', path),

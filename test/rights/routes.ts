@@ -35,9 +35,7 @@ export const otherPaths = {
   'the answer depends on the key': paths(`
     /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses /inxt/health
     /inxt/queries /inxt/queries/details`),
-  'only for edges': paths(`
-    /inxt/blocks /inxt/values /inxt/certificates/<host> /inxt/apps/<name>/connection /inxt/chain/take-over
-    /inxt/chain/repair`),
+  'only for edges': paths('/inxt/blocks /inxt/chain/take-over /inxt/chain/repair'),
   'only for partners': paths(`
     /inxt/partner/accept /inxt/partner/key /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>
     /inxt/partner/blocks/<cid> /inxt/partner/backups /inxt/partner/backups/write /inxt/partner/backups/read

@@ -7,6 +7,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { transportApi } from '../../api/transport.ts'
 import { boundedCache } from '../../cache-bound.ts'
+import { Fault } from '../../fault.ts'
 import { UpgradeRefused, upgrade } from '../http-upgrade.ts'
 import {
   openTcp,
@@ -35,7 +36,6 @@ export interface EdgeAddress {
   readonly httpPort: number
   /** Absent in tokens and invitations, and 0 without HTTPS. */
   readonly httpsPort?: number | undefined
-  readonly overlayPort?: number | undefined
   /** The registered key, as 0x and 64 digits. */
   readonly peerKey?: string | undefined
   /** The caller's Ed25519 key. The default is `processKey()`. */
@@ -46,7 +46,7 @@ export interface EdgeAddress {
   readonly isFromOutside?: boolean
 }
 
-type Attempt<T> = (signal: AbortSignal) => Promise<T>
+type Attempt = (signal: AbortSignal) => Promise<TLSSocket>
 
 /** The head start of each attempt, as in RFC 8305. A port that has worked before gets a longer one. */
 const headStartMs = { unknown: 300, known: 3000 }
@@ -75,9 +75,6 @@ class WrongKey extends Error {
   }
 }
 
-/** A failure of the last resort that says more than the failed handshake. */
-export class UnprovenEdge extends Error {}
-
 /** Many proxies refuse every address, so their answer for a name says more. */
 class FailureByName extends Error {}
 
@@ -87,13 +84,12 @@ export function otherKeyIn({ cause }: Error): string | undefined {
 }
 
 /** Carries the message and code of the most informative attempt. */
-export class DialError extends AggregateError {
+class DialError extends AggregateError {
   readonly code: string | undefined
 
   constructor(errors: readonly NodeJS.ErrnoException[]) {
     const telling: NodeJS.ErrnoException =
       errors.find(error => error instanceof WrongKey) ??
-      errors.find(error => error instanceof UnprovenEdge) ??
       errors.find(error => error instanceof FailureByName) ??
       errors.find(({ code }) => code !== 'ECONNREFUSED') ??
       errors[0]!
@@ -102,12 +98,8 @@ export class DialError extends AggregateError {
   }
 }
 
-/** Takes any key if the edge names none. `lastResort` runs if the HTTP port shows no key. Throws a DialError. */
-export function dialEdge(
-  edge: EdgeAddress,
-  signal: AbortSignal,
-  lastResort?: Attempt<undefined>,
-): Promise<TLSSocket | undefined> {
+/** Takes any key if the edge names none. Throws a DialError. */
+export function dialEdge(edge: EdgeAddress, signal: AbortSignal): Promise<TLSSocket> {
   const { httpPort, httpsPort } = edge
   const known = workingPorts.get(edgeOrigin(edge))
   // A port that has been closed since then loses its head start.
@@ -121,10 +113,7 @@ export function dialEdge(
     dialPort(edge, port, stop).catch(error => {
       // A firewall may inspect TLS without being named in HTTPS_PROXY.
       if (!hasProxy && port === tlsPort && hosts.length > 0 && isIntercepted(error)) return byName(stop)
-      const isFinal =
-        port !== httpPort || error instanceof WrongKey || error.code === 'ECONNREFUSED' || stop.aborted
-      if (isFinal || lastResort === undefined) throw error
-      return lastResort(stop).catch(cause => Promise.reject(cause instanceof UnprovenEdge ? cause : error))
+      throw error
     })
   const attempts = [...ports].flatMap(port => (port ? (stop: AbortSignal) => byPort(port, stop) : []))
   if (hasProxy && hosts.length > 0) attempts.splice(passedName(edge.address) ? 0 : 1, 0, byName)
@@ -136,19 +125,21 @@ export function dialEdge(
   })
 }
 
-/** An edge answers with 426 if the Upgrade was dropped, and one of 0.4.0 with 404. A name changes neither. */
+/** Status with which an edge answers if the Upgrade was dropped on the way. A name does not change that. */
+const upgradeRequired = 426
+
 function isIntercepted({ cause }: Error): boolean {
-  return cause instanceof UpgradeRefused && ![404, 426].includes(cause.status)
+  return cause instanceof UpgradeRefused && cause.status !== upgradeRequired
 }
 
-/** Returns the key that answers at an address, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
-export async function keyAt(
-  server: EdgeAddress,
-  signal = AbortSignal.timeout(5000),
-): Promise<string | undefined> {
-  const socket = await dialEdge({ ...server, peerKey: undefined }, signal).catch(() => undefined)
-  const key = socket && remoteKeyOf(socket)
-  socket?.destroy()
+/** Returns the key that answers at an address, for which nobody has vouched yet. Fault net/unreachable. */
+export async function keyAt(server: EdgeAddress, signal = AbortSignal.timeout(5000)): Promise<string> {
+  const socket = await dialEdge({ ...server, peerKey: undefined }, signal).catch((cause: Error) => {
+    throw new Fault('net/unreachable', `${server.address}: ${cause.message}`, { cause })
+  })
+  const key = remoteKeyOf(socket)
+  socket.destroy()
+  if (key === undefined) throw new Fault('net/unreachable', `no edge answers at ${server.address}`)
   return key
 }
 
@@ -176,7 +167,7 @@ async function dialPort(
   const { address, peerKey, ownKey = processKey() } = edge
   const options = pinnedOptions(ownKey)
   const offered = edge.offersHttp2 ? pinnedProtocols : [pinnedProtocol]
-  // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
+  // A front on the HTTP port may read the ClientHello as the head of a request, and would wait for its end.
   const ALPNProtocols = port === edge.httpPort ? [...offered, '\r\n\r\n\n\n'] : offered
   const reached = reachedAddress(edge, port)
   const proxy = proxyFor(reached.address, reached.httpPort)
@@ -221,6 +212,8 @@ function unprovenText(
   cause: Error,
 ): string {
   const status = cause instanceof UpgradeRefused ? cause.status : undefined
+  if (proxy === undefined && status === upgradeRequired)
+    return `the proxy at port ${port} must pass on the Upgrade of ${transportApi.pinned.path}, as for a WebSocket`
   if (proxy === undefined)
     return `the server at port ${port} did not prove the key of the edge${status ? ` (status ${status})` : ''}`
   const way = `the proxy ${proxyName(proxy)}`
@@ -233,8 +226,8 @@ function unprovenText(
   )
 }
 
-function race(attempts: readonly Attempt<TLSSocket | undefined>[], pauseMs: number, signal: AbortSignal) {
-  const { promise, resolve, reject } = Promise.withResolvers<TLSSocket | undefined>()
+function race(attempts: readonly Attempt[], pauseMs: number, signal: AbortSignal) {
+  const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>()
   const won = new AbortController()
   const stop = AbortSignal.any([signal, won.signal])
   const errors: Error[] = []
@@ -248,7 +241,7 @@ function race(attempts: readonly Attempt<TLSSocket | undefined>[], pauseMs: numb
     timer = setTimeout(startNext, pauseMs)
     try {
       const result = await attempts[index]!(stop)
-      if (won.signal.aborted) return void result?.destroy()
+      if (won.signal.aborted) return void result.destroy()
       won.abort()
       clearTimeout(timer)
       resolve(result)

@@ -10,8 +10,7 @@ import { type EdgeAddress, edgeOrigin } from './dial.ts'
 import type { Http2Client } from './http2-client.ts'
 import { multiplexedProtocol } from './key-certificate.ts'
 
-/** Returns undefined for an edge without pinned TLS. */
-type Dial = (edge: EdgeAddress, signal: AbortSignal) => Promise<TLSSocket | undefined>
+type Dial = (edge: EdgeAddress, signal: AbortSignal) => Promise<TLSSocket>
 
 /** An edge allows 100 streams. Further requests take other connections, so that long ones block nothing. */
 const requestsMax = 64
@@ -96,13 +95,13 @@ export class MultiplexedConnection {
       this.#dial(edge, signal),
       import('./http2-client.ts'),
     ])
-    if (socket?.alpnProtocol === multiplexedProtocol) {
+    if (socket.alpnProtocol === multiplexedProtocol) {
       this.#client = new Http2Client(socket)
       this.#port = socket.remotePort
       return
     }
     this.#lacksHttp2 = true
-    this.#spare = socket?.on('error', () => {}).unref()
+    this.#spare = socket.on('error', () => {}).unref()
     setTimeout(() => this.takeSpare()?.destroy(), graceMs).unref()
   }
 }

@@ -122,7 +122,6 @@ async function edgesOf(partner: string): Promise<EdgeEndpoint[]> {
 
 async function listAt(server: EdgeEndpoint, key: PartnerKey) {
   const peerKey = await keyAt(server)
-  if (peerKey === undefined) throw new Fault('net/unreachable', `no edge answers at ${server.address}`)
   const edge = { ...server, peerKey, ownKey: key.privateKey }
   const answer = callEdge(edge, partnerApi.backups)
   const backups = await genuineLabels(key, answer).catch(cause => {

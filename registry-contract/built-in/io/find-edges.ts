@@ -14,7 +14,6 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
 import type { ChainPeer } from '../blocks.ts'
-import { parseEdgeUrls } from '../edge-urls.ts'
 import type { ChainMarks } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
 import type { ServerAddress } from '../whereabouts.ts'
@@ -70,21 +69,19 @@ export async function findEdges(search: Search): Promise<ChainPeer[]> {
   return []
 }
 
-/** Returns what a server says of itself. An edge lists itself first. */
+/** Returns what a server says of itself. */
 export async function greet(
   place: ServerAddress,
   signal?: AbortSignal,
 ): Promise<{ peer: ChainPeer; addresses: Addresses }> {
   const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }
   const limit = AbortSignal.timeout(handshakeMs)
-  // An edge of 0.4.0 shows no key, and is greeted over plain HTTP.
-  const peerKey = await keyAt(place, signal ? AbortSignal.any([signal, limit]) : limit)
-  const { result, edges } = await callEdge({ ...place, peerKey }, chainApi.rpc, {
+  const peer = { ...place, peerKey: await keyAt(place, signal ? AbortSignal.any([signal, limit]) : limit) }
+  const { result } = await callEdge(peer, chainApi.rpc, {
     body,
     timeoutMs: answerMs,
     ...(signal && { signal }),
   })
-  const peer = { ...place, peerKey: peerKey ?? parseEdgeUrls(edges)[0]!.peerKey }
   return { peer, addresses: parseAddresses(result, 'the answer of the edge') }
 }
 

@@ -8,7 +8,7 @@ import type { Transport } from './exchange.ts'
 
 export const httpTransport: Transport = {
   sync: async (to: EdgeEndpoint, body, limits) =>
-    callEdge({ ...to, peerKey: to.peerKey ?? (await keyAt(to, AbortSignal.timeout(2000))) }, chainApi.sync, {
+    callEdge({ ...to, peerKey: to.peerKey ?? (await keyAt(to)) }, chainApi.sync, {
       body,
       ...limits,
     }),

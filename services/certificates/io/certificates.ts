@@ -32,7 +32,6 @@ import { awaitZone } from '../await-zone.ts'
 import { CertificateExchange } from '../certificate-exchange.ts'
 import type { SharingOptions } from '../certificate-sharing.ts'
 import type { ChallengeTable } from '../challenge-table.ts'
-import type { SealedCertificate } from '../earlier-releases/certificate-route.ts'
 import { createKeyAuthorization, labelBelow } from '../edge-authorization.ts'
 import { HostRules, type HostRulesOptions } from '../host-rules.ts'
 import { openDnsChallenges } from '../open-dns-challenges.ts'
@@ -152,9 +151,6 @@ function openLocal(
     isTrusted: () => false,
     challengeText: async () => undefined,
     pendingChallenges: async () => [],
-    async sealedFor(host) {
-      throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
-    },
     ends: () => localRootEnds(rootFolder, Date.now()),
     rootFault: () => faultOfLocalRoot(rootFolder),
     lacking: () => [],
@@ -170,8 +166,6 @@ export interface CertificatePart extends Certificates {
   challengeText(host: string, token: string): Promise<string | undefined>
   /** Returns the key authorizations of this network's orders for a host. */
   pendingChallenges(host: string): Promise<readonly string[]>
-  /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
-  sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
   ends(): End[]
   /** Returns the damage to the files of a local authority. */
@@ -268,7 +262,7 @@ async function openAuthority(
   })
   const exposedKeys: ExposedKeys = await issuer.account.openExposedKeys(manager)
   // Requests of other edges may start orders, so they are accepted only now.
-  const { earlier, sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
+  const { sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
   // On an open network, a key reaches only the edges that have visitors for it.
   offer = isPrivate
     ? openCertificateOffers(overlay, log, {
@@ -315,6 +309,5 @@ async function openAuthority(
         endsAt: notAfter,
         isNear: notAfter - Date.now() < (notAfter - notBefore) / 6,
       })),
-    sealedFor: (host, question) => earlier.respond(host, question),
   }
 }

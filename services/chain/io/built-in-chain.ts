@@ -9,7 +9,6 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
-import { plainQuestion } from '../../../base/io/pinned/plain-consent.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { networkOf } from '../../../base/ip-address.ts'
 import { FairShare } from '../../../base/limits/fair-share.ts'
@@ -52,7 +51,6 @@ import { expiryOfInvitation, staleKeyMark } from '../../../registry-contract/bui
 import type { Addresses, BuiltInChain } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../../registry-contract/io/json-rpc.ts'
 import type { Caller } from '../../access/key-check.ts'
-import { needsPlainCalls } from '../../access/plain-calls.ts'
 import type { StorageContext } from '../../edge-context.ts'
 import type { Problems } from '../../health/problems.ts'
 import { answerRead, type ReadParts } from '../client-reads.ts'
@@ -352,8 +350,8 @@ export class BuiltIn implements Rpc {
     read: () => Promise<RpcAnswer>,
   ): Promise<RpcAnswer> {
     const { addresses, ledger, copy, replica } = this.#parts
-    if (params[0] === plainQuestion && !(await needsPlainCalls(this.#parts.context)))
-      throw new Fault('net/unreachable', 'this edge is called over TLS')
+    // Release 0.9.0 demands this refusal. It takes a signed answer for consent to calls over plain HTTP.
+    if (params[0] === 'plain-http') throw new Fault('net/unreachable', 'this edge is called over TLS')
     if (method === 'inxt_addresses') return { result: addresses }
     const outdated = replica.outdated()
     // Commands try the next edge after this Fault.

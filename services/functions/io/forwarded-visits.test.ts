@@ -114,25 +114,19 @@ test('streams, WebSockets and the end of a visit pass through', async () => {
   await left.promise
 })
 
-test('no visit travels without encryption, also not to an edge without the channel', async () => {
+test('no visit travels without encryption if the channel is blocked', async () => {
   await using edges = new TestEdges()
-  const [from, earlier, current] = [
-    await edges.add(),
-    await edges.add({ isEarlier: true }),
-    await edges.add(),
-  ]
+  const [from, blocked] = [await edges.add(), await edges.add()]
   const seen: unknown[] = []
   await using plain = createServer((request, response) => {
     seen.push(request.headers['x-forwarded-proto'])
     response.end('plain')
-  }).listen(0, earlier.host.address.host)
+  }).listen(0, blocked.host.address.host)
   await once(plain, 'listening')
   const { port } = plain.address() as AddressInfo
-  using toEarlier = forwarder(from, earlier, port)
-  assert.equal(await toEarlier.request(visit('http')), undefined)
-  assert.equal(await toEarlier.request(visit('https')), undefined)
-  await current.host.close()
-  using toBlocked = forwarder(from, { ...earlier, peer: current.peer }, port)
-  assert.equal(await toBlocked.request(visit('http')), undefined, 'a blocked channel causes no downgrade')
+  using toBlocked = forwarder(from, blocked, port)
+  await blocked.host.close()
+  for (const scheme of ['http', 'https'] as const)
+    assert.equal(await toBlocked.request(visit(scheme)), undefined)
   assert.deepEqual(seen, [])
 })

@@ -3,18 +3,11 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
-import type { Routes } from '../../../edge/dependencies.ts'
-import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
-import { fieldValue } from '../../../edge/semantics/message.ts'
-import { serve } from '../../../edge/serve-route.ts'
-import type { Host, Peers } from '../../host.ts'
-import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
-import { acceptConnection } from '../../io/secure-socket.ts'
-import { hostingApi } from '../api.ts'
+import type { Peers } from '../../host.ts'
 import { ingressSocket, splitTarget } from '../ingress-socket.ts'
 
-export interface ChannelHost extends Pick<Host, 'date'> {
-  readonly peers: Pick<Peers, 'self' | 'members' | 'channel' | 'sign' | 'verify' | 'seal' | 'open'>
+export interface ChannelHost {
+  readonly peers: Pick<Peers, 'channel'>
 }
 
 /** The applications of this machine. */
@@ -24,8 +17,6 @@ export interface LocalApplications {
 }
 
 const service = 'application'
-/** Edges close idle connections before this time. */
-const idleMs = 600_000
 
 /** `name` may also be `INGRESS.NAME`. Faults: net/unreachable, app/failed. */
 export function connectToApplication(
@@ -42,11 +33,11 @@ export function connectLocally(path: string): Duplex {
   return connect({ path, allowHalfOpen: true })
 }
 
-/** Accepts the streams of other edges. The returned route does the same for edges of release 0.2.0. */
+/** Accepts the streams of other edges. */
 export function acceptApplicationStreams(
   host: ChannelHost,
   local: () => LocalApplications | undefined,
-): Routes {
+): void {
   const accept = (from: string, target: string): ((stream: Duplex) => void) => {
     const { name, ingress } = splitTarget(target)
     const path = local()?.socketOf(name)
@@ -59,27 +50,4 @@ export function acceptApplicationStreams(
     }
   }
   host.peers.channel.listen(service, { accept: (from, name) => accept(from.peer, name) })
-  return serve(
-    hostingApi.connection,
-    {
-      caller: 'edge',
-      check: ({ params, fields }) =>
-        acceptChannel(keysOf(host), fieldValue(fields, 'authorization') ?? '', params['name']!),
-    },
-    ({ params, caller: { key, from } }) => {
-      const take = accept(from, params.name)
-      const { outside, secure } = acceptConnection(key)
-      take(secure)
-      return tunnelOver(outside, idleMs)
-    },
-  )
-}
-
-function keysOf({ peers, date }: ChannelHost): ChannelKeys {
-  return {
-    ...peers,
-    now: date,
-    verify: (peer, bytes, signature) =>
-      peers.members().some(edge => edge.peer === peer) && peers.verify(peer, bytes, signature),
-  }
 }

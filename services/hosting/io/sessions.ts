@@ -13,7 +13,7 @@ import { type Permit, requireValid, serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
 import { closeWithoutRight } from '../../io/close-without-right.ts'
 import { hostingApi, type SessionRequest } from '../api.ts'
-import { encodeFrame, kinds, readFrames, sessionService } from '../session-frames.ts'
+import { encodeFrame, kinds, readFrames } from '../session-frames.ts'
 import { write } from './write-stream.ts'
 
 export interface Session {
@@ -53,8 +53,6 @@ export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: 
       })
     }
   }
-  // The command of release 0.4.0 comes this way.
-  peers.channel.listen(sessionService, { isPublic: true, accept: ({ peer }, ticket) => redeem(peer, ticket) })
   const streams = serve(hostingApi.sessionStream, ({ peer, params }) =>
     acceptTunnel(redeem(peer, params.ticket)),
   )

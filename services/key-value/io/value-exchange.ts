@@ -1,13 +1,16 @@
 // Sends the questions about values to other edges, and answers theirs, over the channel between edges.
 
 import { Fault, isFault } from '../../../base/fault.ts'
-import type { Routes } from '../../../edge/dependencies.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
-import { type ExchangeHost, earlierValueRoute } from '../earlier-releases/value-route.ts'
+import type { Host, Peers } from '../../host.ts'
 import { type Answer, decodeAnswer, decodeQuestion, encodeMessage, type Question } from '../edge-messages.ts'
 
+interface ExchangeHost {
+  readonly peers: Pick<Peers, 'channel'>
+  readonly log: Pick<Host['log'], 'error'>
+}
+
 export interface ValueExchange {
-  readonly routes: Routes
   /** Faults: net/unreachable, store/full. */
   ask(peer: string, question: Question): Promise<Answer>
 }
@@ -18,11 +21,10 @@ const messageBytesMax = 16 * 1024 * 1024
 
 /** `serves` says whether an edge may send a kind of question about the values of a site. */
 export function createValueExchange(
-  host: ExchangeHost,
+  { peers, log }: ExchangeHost,
   serves: (site: string, edge: string, kind: Question['kind']) => boolean,
   answer: (question: Question) => Promise<Answer>,
 ): ValueExchange {
-  const { peers, log } = host
   const respond = async (bytes: Uint8Array, from: string): Promise<Uint8Array> => {
     const question = decodeQuestion(bytes)
     if (serves(question.site, from, question.kind)) return encodeMessage(await answer(question))
@@ -45,6 +47,5 @@ export function createValueExchange(
         throw new Fault('net/unreachable', cause.message, { cause })
       }
     },
-    routes: earlierValueRoute(host, respond),
   }
 }

@@ -47,7 +47,7 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'folder' | 'stack'>):
           headers: { ...epoch, ...(json !== undefined && { 'content-type': 'application/json' }) },
           ...(json !== undefined && { body: json }),
           // Without a last resort, there is no way back to plain HTTP.
-          connect: async () => (await dialEdge(endpoint, AbortSignal.timeout(dialMs)))!,
+          connect: () => dialEdge(endpoint, AbortSignal.timeout(dialMs)),
           pool: `${edge.peerKey} ${key?.peer}`,
           bytesMax,
           totalMs: timeoutMs,

@@ -58,7 +58,6 @@ export async function requestInterface({ target, address, signal, count }: Misus
       { path: `${edgeApi.records.path}?key=name/inxt/n${number}` },
       { path: `/inxt/holders/bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy` },
       { path: publisherApi.missing.path, headers: { authorization }, body: Buffer.from('{"cids":[]}') },
-      { path: `/inxt/certificates/${siteHost}?for=${number}` },
     ]
     void send(address, agent, {
       edge: edgeFor(target.network.edges, number),
