@@ -52,32 +52,6 @@ test('the help of every command has a description, one example, and defaults', (
   )
 })
 
-test('the options of `edge --standalone` are accepted and not listed', () => {
-  const { command } = commands.find(({ path }) => path[0] === 'edge')!
-  const names = [
-    'standalone',
-    'zone',
-    'dns',
-    'dot',
-    'doh',
-    'http',
-    'https',
-    'origin',
-    'site',
-    'car',
-    'tls-cert',
-  ]
-  const others = ['tls-key', 'tsig-file', 'sign-online', 'transfer', 'journal']
-  const text = helpOf(command)
-  for (const name of [...names, ...others]) {
-    assert.ok(
-      command.options.some(({ long }) => long === `--${name}`),
-      name,
-    )
-    assert.ok(!text.includes(`--${name} `), name)
-  }
-})
-
 test('a mistyped publication gets a usage hint', async () => {
   const rows: [words: string, expected: object][] = [
     ['mysite.eth', { message: /is an ENS name/, hint: /content hash.*inxt follow NAME mysite\.eth/ }],

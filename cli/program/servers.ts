@@ -1,6 +1,4 @@
 // `inxt edge` runs an edge of a network. `inxt serve` runs one part of an edge alone, without a chain and other edges.
-//
-// `inxt edge --standalone` is the earlier form of `inxt serve`. Its options are accepted and not listed.
 
 import { Argument, type Command, Option } from 'commander'
 import type { StandaloneHttpOptions } from '../../daemon/standalone/http-server.ts'
@@ -70,9 +68,9 @@ const settings: typeof servers = [
   ['--set <name=value>', 'one setting; may be repeated', true],
 ]
 
-function withOptions(command: Command, options: typeof servers, isHidden = false): Command {
+function withOptions(command: Command, options: typeof servers): Command {
   for (const [flags, description, isRepeated] of options) {
-    const option = new Option(flags, description).hideHelp(isHidden)
+    const option = new Option(flags, description)
     command.addOption(isRepeated ? option.argParser(collect).default([]) : option)
   }
   return command
@@ -174,27 +172,13 @@ export function addDeny(program: Command): void {
     .action(async (typed, options) => (await load()).denyRemove(typed, options))
 }
 
-const standalone: typeof servers = [
-  ['--standalone', 'run a single server; use `inxt serve` instead'],
-  ['--zone <name=file>', 'with --standalone: see `inxt serve dns`', true],
-  ['--origin <url>', 'with --standalone: see `inxt serve proxy`'],
-  ['--site <folder>', 'with --standalone: see `inxt serve files`'],
-  ['--car <file>', 'with --standalone: see `inxt serve car`', true],
-  ...new Map([...dnsServer, ...httpServer].map(option => [option[0], option])).values(),
-]
-
 export function addEdge(program: Command): void {
   const edge = example(
     onEdge(program.command('edge').enablePositionalOptions()),
     'inxt edge --data /var/lib/inxt --config edge.json',
-  ).description('run an edge: DNS, HTTP and content of a network')
-
-  withOptions(edge, standalone, true).action(async options => {
-    if (!options.standalone) return (await import('../commands/edge/edge.ts')).edge(options)
-    const { origin, site, car, http, https } = options
-    const isHttp = [origin, site, ...car, ...http, ...https].some(Boolean)
-    return isHttp ? serveHttp(options) : serveDns(options)
-  })
+  )
+    .description('run an edge: DNS, HTTP and content of a network')
+    .action(async options => (await import('../commands/edge/edge.ts')).edge(options))
 
   addEdgeJoin(edge)
   addWebServerScripts(edge)
@@ -250,7 +234,6 @@ export function addEdge(program: Command): void {
     )
     .option('--skip-backup', 'neither save the data nor write a backup', false)
     .option('--skip-trial', 'skip the smoke test of the edge and its sites', false)
-    .option('--accept-loss', 'has no effect; accepted for scripts of release 0.7.0', false)
     .action(async (file, options) =>
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
     )
@@ -346,7 +329,6 @@ function addBackup(edge: Command): void {
     )
     .option('--key <file>', 'file with the recovery key (default with --partner: a prompt)')
     .option('--skip <count>', 'pass over this many of the newest backups at the partner', wholeNumber)
-    .option('--yes', 'has no effect; accepted for scripts of release 0.7.0')
     .option(
       '--weaken-protection',
       'continue even if a partner knows of later changes, such as removed members and keys',

@@ -85,13 +85,10 @@ export async function pagesOfSite(request: VisitsRequest): Promise<Page[]> {
   return choosePages(await readVisits(request))
 }
 
-/**
- * Returns the pages of an edge's busiest sites. It needs `offerEdgeSecret`. Undefined means that the edge does not
- * answer.
- */
-export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[] | undefined> {
+/** Returns the pages of an edge's busiest sites, or none if it does not answer. It needs `offerEdgeSecret`. */
+export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[]> {
   const answer = await callEdge(edge, smokeTestApi.visitsOfEdge, { timeoutMs: 60_000 }).catch(withoutFault)
-  return answer && pagesOfSites(answer.sites)
+  return pagesOfSites(answer?.sites ?? [])
 }
 
 /** Returns the first page of every site before the second of any. */

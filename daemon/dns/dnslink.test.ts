@@ -10,7 +10,6 @@ import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
-import { withLinksForOldCommands } from '../earlier-releases/dnslink-for-commands.ts'
 import { hasDnslink } from './dnslink.ts'
 
 test('a site has a DNSLink if it is announced, came from IPFS, or the operator wants it', () => {
@@ -22,14 +21,13 @@ test('a site has a DNSLink if it is announced, came from IPFS, or the operator w
   assert.equal(hasDnslink({ ...usual, 'ipfs.dnslink': 'always' }, own), true)
 })
 
-test('without a DNSLink, the commands of all releases still learn the content', () => {
+test('without a DNSLink, the host itself still names its content', () => {
   const names: Names = {
     site: () => ({ contentCid: 'bafy', hasDnslink: false, sequence: 1 }),
     serial: () => 1,
   }
   const edges = { near: () => [], servers: () => [] }
-  const from = (names: Names) => createResponder({ suffixes: ['inxt'], names, edges, meter: createMeter() })
-  const respond = withLinksForOldCommands(from(names), names, from)
+  const respond = createResponder({ suffixes: ['inxt'], names, edges, meter: createMeter() })
   const client = { address: '192.0.2.1', port: 5353 }
   const shown = (query: Uint8Array) => {
     const { flags, answers } = decodeMessage(respond(query, client, 'udp')!)
@@ -44,6 +42,4 @@ test('without a DNSLink, the commands of all releases still learn the content', 
   assert.deepEqual(ask('_dnslink.shop.inxt', 0, true), [rcodes.NXDOMAIN])
   assert.deepEqual(ask('_dnslink.shop.inxt', flagBits.RD, false), [rcodes.NXDOMAIN])
   assert.deepEqual(ask('shop.inxt', 0, true), content)
-  // Release 0.3.0 sends this query.
-  assert.deepEqual(ask('_dnslink.shop.inxt', 0, false), content)
 })

@@ -18,7 +18,6 @@ import type { LiveEdge } from '../../services/live-edges.ts'
 import type { Network } from '../../services/live-network.ts'
 import type { EdgeChooser } from '../../services/selection/choose-edges.ts'
 import type { NamedEdges } from '../../services/selection/named-edges.ts'
-import { withLinksForOldCommands } from '../earlier-releases/dnslink-for-commands.ts'
 import { answeringFrom, ratesOf, type SharedProtection } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 
@@ -63,15 +62,12 @@ export async function createEdgeResponder(
     onBug: (error: unknown) => log.error({ err: error }, 'a DNS query failed because of a bug'),
   }
   context.onReload(() => Object.assign(common.limit, ratesOf(settings)))
-  const usual = createResponder({
+  const respond = createResponder({
     ...common,
     zoneCounter,
     suffixes: signed === undefined ? [suffix] : [],
     zones: joined(zones, signed),
   })
-  const respond = withLinksForOldCommands(usual, names, linked =>
-    createResponder({ ...common, names: linked, suffixes: [suffix], zones }),
-  )
   return { respond, respondWith: others => createResponder({ ...common, suffixes: [], zones: others }) }
 }
 

@@ -1,4 +1,4 @@
-// The settings of a DNS server for its limits towards clients: for an edge and for `--standalone`.
+// The settings of a DNS server for its limits towards clients: for an edge and for `inxt serve dns`.
 
 import { randomBytes, randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'

@@ -44,7 +44,6 @@ export interface StandaloneHttpOptions extends DomainOptions {
   readonly gateway?: { readonly allow: readonly string[]; readonly dns: readonly string[] }
   readonly tlsCert?: string
   readonly tlsKey?: string
-  readonly logLevel?: string
   readonly config?: string
   readonly set: readonly string[]
 }
@@ -55,7 +54,7 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   const allowed = gateway?.allow.length ? [`gateway.allow=${gateway.allow.join()}`] : []
   const given = await readSettings({ ...options, set: [...options.set, ...allowed] })
   const { settings } = given
-  const log = createLog({ name: 'standalone', level: options.logLevel ?? 'info' })
+  const log = createLog({ name: 'standalone', level: 'info' })
   logWarnings(given, log)
   const meter = createMeter()
   const stopped = shutdownSignal()
@@ -166,12 +165,6 @@ async function openServed(
   { origin, site, car }: StandaloneHttpOptions,
   context: ServerContext,
 ): Promise<Served> {
-  const count = Number(origin !== undefined) + Number(site !== undefined) + Number(car.length > 0)
-  if (count !== 1) {
-    throw new Fault('input/invalid', `an HTTP server needs one thing to serve; ${count} are given`, {
-      hint: 'Use `inxt serve files FOLDER`, `inxt serve proxy URL` or `inxt serve car FILE`.',
-    })
-  }
   if (origin !== undefined)
     return { handler: openProxy(origin, context, context.workers && shareOrigins(context.workers, context)) }
   return site !== undefined

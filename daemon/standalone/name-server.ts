@@ -49,7 +49,6 @@ export interface StandaloneOptions extends EncryptedDnsOptions {
   readonly journal?: string
   /** Folder with the keys of zones that are signed while answering. */
   readonly signOnline?: string
-  readonly logLevel?: string
   /** Only the settings of this file that begin with `dns.` apply. */
   readonly config?: string
   readonly set: readonly string[]
@@ -60,14 +59,9 @@ const defaultDns = '127.0.0.1:5300'
 /** Runs until a signal. Faults: input/invalid, config/*, net/port-taken. */
 export async function serveDnsStandalone(options: StandaloneOptions): Promise<void> {
   const files = options.zone.map(zoneFileOf)
-  if (files.length === 0) {
-    throw new Fault('input/invalid', 'there is nothing to serve', {
-      hint: 'Use `inxt serve dns example.com=FILE`, or `inxt serve --help` for other servers.',
-    })
-  }
   const given = await readSettings(options)
   const { settings } = given
-  const log = createLog({ name: 'standalone', level: options.logLevel ?? 'info' })
+  const log = createLog({ name: 'standalone', level: 'info' })
   logWarnings(given, log)
   await using stack = new AsyncDisposableStack()
   const stopped = shutdownSignal()

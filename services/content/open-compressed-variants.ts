@@ -1,4 +1,4 @@
-// Creates the store of compressed variants, for an edge and for `--standalone`.
+// Creates the store of compressed variants, for an edge and for `inxt serve`.
 
 import { realClock } from '../../base/io/clock.ts'
 import { allocateSharedCache, type CacheMemory } from '../../base/io/threads/byte-cache.ts'

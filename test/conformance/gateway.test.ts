@@ -1,4 +1,4 @@
-// The trustless gateway of `inxt edge --standalone --car`, tested by the cases of its specification and with
+// The trustless gateway of `inxt serve car`, tested by the cases of its specification and with
 // independent clients.
 //
 // The cases are those of the gateway's conformance suite (ipfs/gateway-conformance: raw blocks, CARs by path, scope,
@@ -72,7 +72,7 @@ describe('the trustless gateway', () => {
       ),
       createWriteStream(two),
     )
-    const args = ['edge', '--standalone', '--http', '127.0.0.1:0', '--car', one, '--car', two]
+    const args = ['serve', 'car', one, two, '--http', '127.0.0.1:0']
     server = startInxt(args)
     place = (await server.printed(/^ready: HTTP (\S+)\s/m, 60_000))[1]!
     const roots = Array.from(server.output().matchAll(/^root: (\S+)/gm), ([, root]) => root)

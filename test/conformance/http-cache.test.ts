@@ -1,4 +1,4 @@
-// The public test suite for HTTP caches (npm http-cache-tests), run whole against `inxt edge --standalone`.
+// The public test suite for HTTP caches (npm http-cache-tests), run whole against `inxt serve proxy`.
 //
 // Every test that does not pass is listed here with its reason. A test that newly fails or newly passes fails this
 // suite. Tests of kind `check` only record what caches do and are not evaluated.
@@ -112,7 +112,7 @@ describe('the tests of http-cache-tests', () => {
     // The suite follows RFC 9111 §7.3, which lets a cache share responses that set a cookie.
     const config = join(folder, 'config.json')
     await writeFile(config, JSON.stringify({ 'cache.setCookie': 'on', 'http.workers': 2 }))
-    const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', origin, '--config', config]
+    const words = ['serve', 'proxy', origin, '--http', '127.0.0.1:0', '--config', config]
     const proxy = await started([inxtPath, ...words], projectRoot, {})
     runAgain = async () => {
       results = await runClient(suite, proxy)

@@ -70,11 +70,11 @@ async function startSubject(namespace: Namespace, { subject, online, keyFolder }
     '--dns',
     address.includes(':') ? `[${address}]` : address,
   ])
-  const files = [...subject, ...online].flatMap(([zone, file]) => ['--zone', `${zone}=${file}`])
+  const files = [...subject, ...online].map(([zone, file]) => `${zone}=${file}`)
   await namespace.start('subject', process.execPath, [
     inxt,
-    'edge',
-    '--standalone',
+    'serve',
+    'dns',
     ...files,
     ...listeners,
     '--sign-online',

@@ -31,9 +31,8 @@ describe('zone transfer', { skip: labMissing() }, () => {
   const startPrimary = (label: string): Promise<ChildProcess> =>
     namespace.start(label, process.execPath, [
       inxtPath,
-      'edge',
-      '--standalone',
-      '--zone',
+      'serve',
+      'dns',
       `example.com=${file}`,
       '--dns',
       primary,

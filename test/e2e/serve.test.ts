@@ -1,5 +1,5 @@
-// `inxt serve` as a process: zones and folders that change while clients use them, an origin that fails, the earlier
-// form `inxt edge --standalone`, and errors for wrong arguments.
+// `inxt serve` as a process: zones and folders that change while clients use them, an origin that fails, and
+// errors for wrong arguments.
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -197,14 +197,14 @@ describe('inxt serve', () => {
   })
 
   for (const threads of threadFlags)
-    test(`proxy ${threads}, in the earlier form of the command: cached responses when the origin fails`, async () => {
+    test(`proxy ${threads}: cached responses when the origin fails`, async () => {
       const origin = createServer((_from, to) => {
         to.writeHead(200, { 'Cache-Control': 'max-age=0, stale-if-error=60', ETag: '"a"' }).end('good')
       })
       origin.listen(0, '127.0.0.1')
       await once(origin, 'listening')
       const { port } = origin.address() as AddressInfo
-      const words = ['edge', '--standalone', '--http', '127.0.0.1:0', '--origin', `http://127.0.0.1:${port}`]
+      const words = ['serve', 'proxy', `http://127.0.0.1:${port}`, '--http', '127.0.0.1:0']
       const { child, listeners } = await start(...words, threads)
       assert.equal(await (await fetch(`http://${listeners['HTTP']}/`)).text(), 'good')
       origin.closeAllConnections()
@@ -229,9 +229,6 @@ describe('inxt serve', () => {
   })
 
   const mistakes: [words: string, what: RegExp][] = [
-    ['edge --standalone', /there is nothing to serve/],
-    ['edge --standalone --http 127.0.0.1:0', /needs one thing to serve/],
-    ['edge --standalone --origin http://a --site .', /2 are given/],
     ['serve dns example.com', /an equals sign/],
     ['serve dns example.com=FILE --dns localhost', /--dns localhost/],
     ['serve dns example.com=FILE --dns 127.0.91.2:0 --dot 127.0.91.2:0', /--tls-cert/],

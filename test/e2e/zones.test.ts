@@ -282,7 +282,7 @@ describe('a zone file that is signed while it is queried', { skip: toolsMissing(
       try {
         await writeFile(file, zoneText('192.0.2.25'))
         await inxt(['zone', 'keys', '--make', '--algorithm', algorithm, ...keys])
-        const words = ['edge', '--standalone', '--zone', `example.com=${file}`, '--dns', '127.0.0.1:0']
+        const words = ['serve', 'dns', `example.com=${file}`, '--dns', '127.0.0.1:0']
         server = startInxt([...words, '--sign-online', join(folder, 'keys')])
         const port = Number((await server.printed(/ready: DNS 127\.0\.0\.1:(\d+)\D/))[1])
         const request = await delvAt(

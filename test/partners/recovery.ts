@@ -234,7 +234,7 @@ for (const server of [empty, lost])
   await prints(server, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
 await Promise.all([lost, empty].map(destroy))
 assert.match(
-  await run(empty, `! ${restore} --skip 1 --yes`),
+  await run(empty, `! ${restore} --skip 1`),
   /all changes after .* are lost[\s\S]*Nothing was restored/,
 )
 const [takeOver] = /inxt network take-over .*/.exec(

@@ -4,10 +4,9 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { wildcardFor } from '../../../base/text/wildcard-names.ts'
-import { type Page, pagesOfEdge, pagesOfSites } from '../../../client/smoke-test/choose-pages.ts'
+import { type Page, pagesOfEdge } from '../../../client/smoke-test/choose-pages.ts'
 import type { SmokeTarget } from '../../../client/smoke-test/smoke-test.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { readSavedVisits } from '../../earlier-releases/saved-visits.ts'
 
 /** The start pages of a hundred sites, and as many further pages. */
 const pagesMax = 200
@@ -18,7 +17,7 @@ export async function visitsToEdge(
   settings: Settings,
 ): Promise<SmokeTarget[]> {
   const { 'edge.suffix': suffix, 'certificates.authority': authority, 'http.tlsPort': httpsPort } = settings
-  const ofSites = (await pagesOfEdge(own)) ?? pagesOfSites(await readSavedVisits(data, suffix))
+  const ofSites = await pagesOfEdge(own)
   // The page of the network itself tests an edge without sites.
   const pages = [{ host: suffix, path: '/' }, ...ofSites].slice(0, pagesMax)
   const hasHttps = authority !== 'none' && httpsPort !== 0

@@ -2,7 +2,7 @@
 //
 //   npm run bench -- resolver/zone/reload
 //
-// One process serves the zone (`inxt edge --standalone`), another sends one query after the other, and the file is
+// One process serves the zone (`inxt serve dns`), another sends one query after the other, and the file is
 // replaced with a new version. The baseline is the longest latency without a reload in the same run.
 
 import type { ChildProcess } from 'node:child_process'
@@ -72,15 +72,7 @@ function print(what: string, waits: readonly number[], child: ChildProcess): voi
 
 writeZone(1)
 const open = ['--set', 'dns.rrl.responsesPerS=0', '--set', 'dns.rrl.prefixResponsesPerS=0']
-const words = [
-  'edge',
-  '--standalone',
-  '--zone',
-  `example.com=${file}`,
-  '--dns',
-  `${address}:${port}`,
-  ...open,
-]
+const words = ['serve', 'dns', `example.com=${file}`, '--dns', `${address}:${port}`, ...open]
 const { child, printed } = startInxt(words)
 try {
   await printed(/^ready/m)

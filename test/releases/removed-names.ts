@@ -1,0 +1,50 @@
+// What the recorded release offered, and today's source has removed or changed on purpose. A line also covers what is
+// below it: the options of a command, the fields of a route, and the parts of a field. For example:
+//
+//   command edge upgrade --accept-loss
+//   setting clients.samplesMin
+//   export publishFolder
+//   route POST /inxt/vouchers
+//   route GET /inxt/status response.features
+//   output name show shop.owner
+
+export const removedNames: readonly string[] = [
+  // Commands and options
+  'command edge upgrade --accept-loss',
+  'command edge restore --yes',
+  'command edge --standalone',
+  'command edge --zone',
+  'command edge --origin',
+  'command edge --site',
+  'command edge --car',
+  'command edge --dns',
+  'command edge --dot',
+  'command edge --doh',
+  'command edge --http',
+  'command edge --https',
+  'command edge --transfer',
+  'command edge --tsig-file',
+  'command edge --journal',
+  'command edge --sign-online',
+  'command edge --tls-cert',
+  'command edge --tls-key',
+
+  // Settings
+  // The default has changed, because a full store evicted locks and sessions.
+  'setting redis.evictionPolicy',
+
+  // Exports of the library
+
+  // Routes and their fields, also fields that have become required
+
+  // Fields in the JSON of commands
+]
+
+/** Whether `name` is that of the difference, or of something above it. */
+export const covers = (name: string, difference: string): boolean =>
+  difference.startsWith(name) && /^($|[ .:=<[])/.test(difference.slice(name.length))
+
+/** Returns the differences that no line covers. The index of an array counts as `[]`. */
+export function unlisted(differences: readonly string[]): string[] {
+  return differences.filter(line => !removedNames.some(name => covers(name, line.replace(/\.\d+\b/g, '[]'))))
+}
