@@ -90,9 +90,16 @@ test('`inxt help` lists all commands, or describes one', () => {
   assert.match(sectionOf('edge restore'), /^Backups:/)
   assert.match(sectionOf('edge register'), /^Open networks:/)
   assert.match(sectionOf('domain zone sign'), /^Advanced/)
-  assert.match(help('dns', 'add').stdout, /^Usage: inxt domain dns add /)
+  assert.match(help('domain', 'dns', 'add').stdout, /^Usage: inxt domain dns add /)
   const { status, stdout, stderr } = help('nothing')
   assert.deepEqual([status, stdout, stderr], [1, '', program.helpInformation()])
+})
+
+test('`inxt deploy` is unknown, and points to `inxt publish`', async () => {
+  const parse = (line: string) => program.parseAsync(line.split(' '), { from: 'user' })
+  for (const line of ['deploy', 'deploy ./folder', 'deploy --prod'])
+    await assert.rejects(parse(line), { message: "unknown command 'deploy'", hint: /inxt publish/ })
+  await assert.rejects(parse('network deploy'), { message: /--rpc/ })
 })
 
 test('`inxt proxy` refuses the options of its other form', async () => {

@@ -162,7 +162,18 @@ ${zones.map(({ name, file }) => `  - domain: ${name}\n    file: "${file}"\n`).jo
 /** Signs a zone by `inxt domain zone sign`. */
 function signed(file: string, folder: string): string {
   const out = `${file}.signed`
-  const words = ['zone', 'sign', file, '--zone', basename(file), '--keys', join(folder, 'keys'), '--out', out]
+  const words = [
+    'domain',
+    'zone',
+    'sign',
+    file,
+    '--zone',
+    basename(file),
+    '--keys',
+    join(folder, 'keys'),
+    '--out',
+    out,
+  ]
   execFileSync(process.execPath, [inxtPath, ...words], { stdio: ['ignore', 'ignore', 'inherit'] })
   return out
 }

@@ -124,7 +124,7 @@ privateTexts.add(/\?[\w-]+=([\w.-]{16,})/.exec(preview)![1]!)
 const [claim, show] = await guide('Connect a domain')
 await run(laptop, `${claim} --roots ${world.root}`)
 assert.match(await run(laptop, `${show} --roots ${world.root}`), /has no name servers at its parent/)
-await run(laptop, 'inxt dns add example.com note TXT confidential-record')
+await run(laptop, 'inxt domain dns add example.com note TXT confidential-record')
 
 await run(
   laptop,

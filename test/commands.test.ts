@@ -8,7 +8,6 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Command } from 'commander'
-import { respelled } from '../cli/earlier-releases/spellings.ts'
 import { program } from '../cli/program.ts'
 import { findBenchmarks } from '../loadtests/find-benchmarks.ts'
 import packageJson from '../package.json' with { type: 'json' }
@@ -141,7 +140,7 @@ test('the program accepts every inxt command in the documentation', () => {
   })
   assert.ok(commands.length > 80, `${commands.length} commands are named`)
   const wrong = commands.flatMap(({ path, text, words, isWhole }) => {
-    const why = refusal(program, respelled(words), isWhole)
+    const why = refusal(program, words, isWhole)
     return why === undefined ? [] : [`${path}: ${text}: ${why}`]
   })
   assert.deepEqual(wrong, [])
@@ -208,7 +207,7 @@ test('the program accepts every inxt command in its own hints and messages', () 
   )
   assert.ok(commands.length > 500, `${commands.length} commands are named`)
   const wrong = commands.flatMap(({ path, words }) => {
-    const why = refusal(program, respelled(words), false)
+    const why = refusal(program, words, false)
     return why === undefined ? [] : [`${path}: inxt ${words.join(' ')}: ${why}`]
   })
   assert.deepEqual(wrong, [])

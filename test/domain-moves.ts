@@ -67,7 +67,7 @@ describe('domains in a private network', () => {
   })
 
   test('Zonemaster finds no error after that domain is signed', async () => {
-    const ds = recordIn(await inxt('dns sign example.com'), 'DS')
+    const ds = recordIn(await inxt('domain dns sign example.com'), 'DS')
     for (const edge of edges) await lab.answered(edge, '+short example.com DNSKEY', /^257/m)
     await passesZonemaster(`--ds ${ds.trim().split(' ').slice(3).join()}`)
   })

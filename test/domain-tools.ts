@@ -129,13 +129,15 @@ describe('the records of a domain, with real tools', () => {
   })
 
   test('any host and a wildcard show any site, with HTTPS', async () => {
-    await lab.type('inxt dns set example.com api SITE blog && inxt dns set example.com "*.apps" SITE blog')
+    await lab.type(
+      'inxt domain dns set example.com api SITE blog && inxt domain dns set example.com "*.apps" SITE blog',
+    )
     const pages = await Promise.all(['example.com', 'api.example.com', 'any.apps.example.com'].map(page))
     assert.deepEqual(pages, ['mysite\n', 'blog\n', 'blog\n'])
   })
 
   test('lego gets a wildcard certificate through an edge', async t => {
-    await lab.type('inxt dns key add example.com acme --name "_acme-challenge*" --type TXT')
+    await lab.type('inxt key dns add example.com acme --name "_acme-challenge*" --type TXT')
     const key = `RFC2136_TSIG_KEY=acme.example.com RFC2136_TSIG_SECRET=${await secretOf('acme')}`
     const where = `RFC2136_NAMESERVER=${edge} RFC2136_TSIG_ALGORITHM=hmac-sha256. LEGO_CA_CERTIFICATES=pebble.pem`
     const lego = `lego -a -m a@example.com -s ${authority} --dns rfc2136 -d '*.example.com' run`
@@ -145,8 +147,8 @@ describe('the records of a domain, with real tools', () => {
   })
 
   test('certbot gets one through the bridge, with a key that no edge knows', async t => {
-    await lab.type('inxt dns key add example.com local --local --name _acme-challenge --type TXT')
-    const words = ['dns', 'bridge', 'example.com', '--key', 'local.example.com.key']
+    await lab.type('inxt key dns add example.com local --local --name _acme-challenge --type TXT')
+    const words = ['domain', 'dns', 'bridge', 'example.com', '--key', 'local.example.com.key']
     await lab.namespace.start('bridge', process.execPath, [inxtPath, ...words])
     await lab.answered('127.0.0.1', '-p 5335 example.com SOA', /flags: qr aa/)
     const values = { server: '127.0.0.1', port: 5335, name: 'local.example.com.', algorithm: 'HMAC-SHA256' }
@@ -166,7 +168,7 @@ describe('the records of a domain, with real tools', () => {
   })
 
   test('an ALIAS follows its target, and a backup replaces a failing server', async () => {
-    await lab.type('inxt dns set example.com copy ALIAS ns.provider.com')
+    await lab.type('inxt domain dns set example.com copy ALIAS ns.provider.com')
     await lab.answered(
       resolverAddress,
       'copy.example.com A',
@@ -179,8 +181,8 @@ describe('the records of a domain, with real tools', () => {
       server,
       '8080',
     ])
-    await lab.type(`inxt dns add example.com app A ${server} --check http:8080/`)
-    await lab.type(`inxt dns add example.com app A ${spare} --backup`)
+    await lab.type(`inxt domain dns add example.com app A ${server} --check http:8080/`)
+    await lab.type(`inxt domain dns add example.com app A ${spare} --backup`)
     await lab.atEdges('+short app.example.com A', new RegExp(`^${server}\n$`))
     running.kill()
     await lab.atEdges('+short app.example.com A', new RegExp(`^${spare}\n$`), 10_000)
@@ -189,19 +191,21 @@ describe('the records of a domain, with real tools', () => {
 
   test('concurrent changes both apply, and undo takes one back', async () => {
     await Promise.all(
-      ['one', 'two', 'three'].map(text => lab.type(`inxt dns add example.com race TXT ${text}`)),
+      ['one', 'two', 'three'].map(text => lab.type(`inxt domain dns add example.com race TXT ${text}`)),
     )
     await lab.atEdges('race.example.com TXT', /ANSWER: 3,/, 2000)
-    await lab.type('inxt dns undo example.com')
+    await lab.type('inxt domain dns undo example.com')
     await lab.atEdges('race.example.com TXT', /ANSWER: 2,/, 2000)
-    assert.match(await lab.type('inxt dns history example.com'), /undo/)
-    await lab.type('inxt dns export example.com >export.zone && named-checkzone example.com export.zone')
+    assert.match(await lab.type('inxt domain dns history example.com'), /undo/)
+    await lab.type(
+      'inxt domain dns export example.com >export.zone && named-checkzone example.com export.zone',
+    )
     const again = JSON.parse(await lab.type('inxt domain import example.com export.zone --dry-run --json'))
     assert.deepEqual(again.difference, [])
   })
 
   test('Terraform creates, changes and destroys 200 records in parallel, as at Knot', async t => {
-    await lab.type('inxt dns key add example.com terraform --name "*.tf"')
+    await lab.type('inxt key dns add example.com terraform --name "*.tf"')
     const [key, secret] = ['terraform.example.com', await secretOf('terraform')]
     await lab.type('mkdir primary')
     await lab.namespace.file(
@@ -246,14 +250,14 @@ describe('the records of a domain, with real tools', () => {
   })
 
   test('the edges publish a new key, and those of a provider to which the domain moves', async () => {
-    await lab.type('inxt zone roll --zone example.com --role zsk && inxt dns sign example.com')
+    await lab.type('inxt domain zone roll --zone example.com --role zsk && inxt domain dns sign example.com')
     await lab.answered(resolverAddress, 'example.com DNSKEY', / ad;.*ANSWER: 3,/s, 10_000)
     await lab.type('mkdir next && cp export.zone next')
-    await lab.type('inxt zone sign next/export.zone --zone example.com --keys other --out other.zone')
+    await lab.type('inxt domain zone sign next/export.zone --zone example.com --keys other --out other.zone')
     const words = [inxtPath, 'serve', 'dns', 'example.com=other.zone', '--dns', `${spare}:53`]
     await lab.namespace.start('other', process.execPath, words)
     await lab.answered(spare, 'example.com DNSKEY', /ANSWER: 1,/)
-    await lab.type(`inxt dns sign example.com --with ${spare}`)
+    await lab.type(`inxt domain dns sign example.com --with ${spare}`)
     await lab.answered(resolverAddress, 'example.com DNSKEY', / ad;.*ANSWER: 4,/s, 10_000)
     await lab.answered(resolverAddress, 'example.com MX', / ad;/, 10_000)
   })
@@ -310,8 +314,8 @@ describe('the records of a domain, with real tools', () => {
   })
 
   test('Knot transfers the signed zone, and follows a change after NOTIFY', async () => {
-    await lab.type('inxt dns key add example.com knot --read-only')
-    await lab.type(`inxt dns secondary add example.com ${knot} --key-name knot`)
+    await lab.type('inxt key dns add example.com knot --read-only')
+    await lab.type(`inxt domain dns secondary add example.com ${knot} --key-name knot`)
     const key = 'knot.example.com'
     const edges = `[${lab.network.edges.map(({ address }) => address)}]`
     const sections = [
@@ -328,14 +332,14 @@ describe('the records of a domain, with real tools', () => {
       await lab.namespace.file('knot.conf', sections.join('\n')),
     ])
     await lab.answered(knot, '+dnssec example.com MX', /RRSIG\sMX/, 20_000)
-    await lab.type('inxt dns add example.com news TXT notified')
+    await lab.type('inxt domain dns add example.com news TXT notified')
     await lab.answered(knot, 'news.example.com TXT', /notified/, 10_000)
     assert.match(await lab.namespace.logOf('knot'), /IXFR, incoming.*finished/)
     assert.doesNotMatch(await lab.namespace.logOf('knot'), /AXFR-style/)
   })
 
   test('the edges follow a hidden primary, which is BIND', async () => {
-    await lab.type('inxt dns key add example.com main')
+    await lab.type('inxt key dns add example.com main')
     const servers = delegation.replaceAll('example NS', '@ NS').replace(/.* IN DS .*\n/, '')
     const soa = '@ SOA hidden hostmaster 9000000 3600 600 1209600 2'
     await lab.namespace.file(
@@ -357,7 +361,7 @@ describe('the records of a domain, with real tools', () => {
       await lab.namespace.file('bind.conf', lines.join('\n')),
     ])
     await lab.answered(bind, 'from.example.com TXT', /"bind"/, 20_000)
-    await lab.type(`inxt dns primary set example.com ${bind} --tsig-file main.example.com.key`)
+    await lab.type(`inxt domain dns primary set example.com ${bind} --tsig-file main.example.com.key`)
     await lab.answered(resolverAddress, 'from.example.com TXT', / ad;.*"bind"/s, 10_000)
     await lab.type(
       `echo 'server ${bind}\nupdate add next.example.com 2 TXT later\nsend' | nsupdate -k main.example.com.key`,

@@ -1,7 +1,6 @@
 // `inxt --help`, which fits on one screen, and `inxt help`.
 
 import type { Command } from 'commander'
-import { respelled } from '../earlier-releases/spellings.ts'
 import { example } from './options.ts'
 
 /** The three uses, then what a team with a private network needs. At most 40 lines of 80 columns. */
@@ -105,7 +104,7 @@ function allCommands(program: Command): string {
 function printHelp(program: Command, args: readonly string[]): void {
   if (args[0] === 'all') return void process.stdout.write(allCommands(program))
   let command = program
-  for (const arg of respelled(args)) {
+  for (const arg of args) {
     if (command.commands.length === 0) break
     command = command.commands.find(one => one.name() === arg) ?? command.help({ error: true })
   }

@@ -1,10 +1,9 @@
 // The command `inxt` itself, to which the other files of this folder add their commands.
 
-import { Command, type Option, type ParseOptionsResult } from 'commander'
+import { Command, type Option } from 'commander'
 import { Fault } from '../../base/fault.ts'
 import { versionText } from '../../base/io/version.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
-import { respelled } from '../earlier-releases/spellings.ts'
 import { printFailedSteps } from '../failed-steps.ts'
 import { isRunnable, shortHelp } from './help.ts'
 import { groupItems } from './options.ts'
@@ -25,9 +24,8 @@ function throwUsageError(text: string, typed: readonly string[]): never {
     .replace(/^error: /, '')
     .replaceAll('\n', ' ')
   // On other hosts, `deploy` publishes a site.
-  if (typed[0] === 'deploy' && !typed.some(word => word.startsWith('--rpc')))
-    throw new Fault('input/invalid', '`inxt deploy` does not publish a site', {
-      meaning: 'It is the earlier name of `inxt network deploy`, which needs --rpc and sets up contracts.',
+  if (typed[0] === 'deploy')
+    throw new Fault('input/invalid', "unknown command 'deploy'", {
       hint: 'To deploy a site, run `inxt publish FOLDER NAME`. For containers, run `inxt app deploy`.',
     })
   if (typed[0] === 'start')
@@ -53,14 +51,6 @@ function isTypoOf(name: string, word: string): boolean {
 }
 
 class Program extends Command {
-  /** The args of the latest command line, before earlier spellings are replaced. */
-  typed: readonly string[] = []
-
-  override parseOptions(args: string[]): ParseOptionsResult {
-    this.typed = args
-    return super.parseOptions(respelled(args))
-  }
-
   override helpInformation(): string {
     return shortHelp
   }
@@ -72,7 +62,7 @@ export function rootCommand(): Command {
     program
       .version(versionText())
       .configureHelp({ groupItems, optionDescription })
-      .configureOutput({ outputError: text => throwUsageError(text, program.typed) })
+      .configureOutput({ outputError: text => throwUsageError(text, program.args) })
       .hook('postAction', () => printFailedSteps(Boolean(process.exitCode)))
       // Options after a subcommand belong to the subcommand, even if its parent has an option of the same name.
       .enablePositionalOptions()

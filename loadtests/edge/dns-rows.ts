@@ -121,7 +121,7 @@ export class DnsRows {
     const own = `${head}@ MX 10 host-0\n@ TXT "v=spf1 mx -all"\n${hosts.join('')}`
     const file = this.#write('owner.zone', `$ORIGIN owner.${suffix}.\n${own}`)
     const flags = ['--keys', join(this.#folder, 'keys'), '--site', '@', '--site', 'www']
-    await network.command('zone', 'publish', file, 'owner', ...flags)
+    await network.command('domain', 'zone', 'publish', file, 'owner', ...flags)
     await whenSigned(this.#edge, `owner.${suffix}`)
 
     const zones = {

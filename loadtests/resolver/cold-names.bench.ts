@@ -64,7 +64,18 @@ ns1 A ${ownerAddresses[0]}
 ${names.map(name => `${name} A 192.0.2.1\n`).join('')}`
   const zone = await namespace.file('late.zone', text)
   const keys = join(namespace.folder, `keys-${ownerZone}`)
-  const sign = ['zone', 'sign', zone, '--zone', ownerZone, '--keys', keys, '--out', `${zone}.signed`]
+  const sign = [
+    'domain',
+    'zone',
+    'sign',
+    zone,
+    '--zone',
+    ownerZone,
+    '--keys',
+    keys,
+    '--out',
+    `${zone}.signed`,
+  ]
   const { code, stderr } = await namespace.run(process.execPath, [inxt, ...sign])
   if (code !== 0) throw new Error(stderr)
   await startNsd(namespace, 'nsd', [peerAddresses.nsd], new Map([[ownerZone, `${zone}.signed`]]))

@@ -172,7 +172,7 @@ async function zone(network: PrivateNetwork, records: number): Promise<Work> {
     const changedAt = performance.now()
     const changes = 5
     for (let i = 0; i < changes; i++) {
-      await network.command('dns', 'add', domain, `added-${i}`, 'A', '203.0.113.1')
+      await network.command('domain', 'dns', 'add', domain, `added-${i}`, 'A', '203.0.113.1')
       await served(`added-${i}.${domain}`)
     }
     const changeS = Math.round((100 * secondsSince(changedAt)) / changes) / 100

@@ -122,6 +122,7 @@ async function startSubject(namespace: Namespace): Promise<{ key: string; ds: st
   await namespace.file('map', map)
   const file = (name: string): string => join(namespace.folder, name)
   const words = [
+    'domain',
     'zone',
     'sign',
     plain,

@@ -179,6 +179,7 @@ async function signed(
   const file = await zoneFile(namespace, zone, text)
   const out = `${file}.signed`
   const words = [
+    'domain',
     'zone',
     'sign',
     file,
@@ -199,7 +200,16 @@ const onlineKeys = 'keys-online'
 async function onlineFiles(namespace: Namespace): Promise<Map<string, SignedFile>> {
   const files = new Map<string, SignedFile>()
   for (const [zone, algorithm] of Object.entries(onlineZones)) {
-    const words = ['zone', 'keys', '--make', '--zone', zone, '--keys', join(namespace.folder, onlineKeys)]
+    const words = [
+      'domain',
+      'zone',
+      'keys',
+      '--make',
+      '--zone',
+      zone,
+      '--keys',
+      join(namespace.folder, onlineKeys),
+    ]
     const output = await checked(namespace, process.execPath, [
       inxt,
       ...words,

@@ -114,7 +114,7 @@ describe('the devices of a member', { skip: toolsMissing('chromium') }, () => {
       'rollback shop --yes',
       'rule add shop block --path /admin --yes',
       'domain add example.test --yes',
-      'dns set example.test note TXT hello',
+      'domain dns set example.test note TXT hello',
       'logs shop --requests --since 1h',
       'key new ci --site shop',
     ])
@@ -142,7 +142,7 @@ describe('the devices of a member', { skip: toolsMissing('chromium') }, () => {
     assert.match((await network.run('laptop', 'sites')).stderr, /the device laptop of ada was revoked/)
     assert.equal(await served(), 'one')
     assert.equal((await fetchSite(network.edges[0]!, 'shop.cdn.test', '/admin')).status, 403)
-    assert.match(outputOf(await network.run('ada', 'dns list example.test'), 'list'), /hello/)
+    assert.match(outputOf(await network.run('ada', 'domain dns list example.test'), 'list'), /hello/)
     await network.json('laptop', `network join ${await linkOf('ada')} --as laptop`)
     for (const [person, isChanged] of [
       ['laptop', true],

@@ -56,7 +56,8 @@ describe('access to a site', { timeout: 700_000 }, () => {
     const [file, passphrase] = [join(folder, 'key.json'), join(folder, 'passphrase')]
     const make = (...words: string[]) =>
       succeed(
-        'deploy-key',
+        'key',
+        'deploy',
         'new',
         'welcome',
         '--out',
@@ -74,7 +75,7 @@ describe('access to a site', { timeout: 700_000 }, () => {
     const [url] = await redisUrls(...asKey)
     await until('it uses values', 30_000, async () => (await works(url!)) || undefined)
     assert.match((await run('stats', 'welcome', ...asKey)).stderr, /lacks the scope "statistics"/)
-    assert.deepEqual(JSON.parse(await succeed('deploy-key', 'list', 'welcome', '--json'))[0].scopes, [
+    assert.deepEqual(JSON.parse(await succeed('key', 'deploy', 'list', 'welcome', '--json'))[0].scopes, [
       'logs',
       'values',
     ])
@@ -129,7 +130,7 @@ describe('access to a site', { timeout: 700_000 }, () => {
       /administrator/,
     )
     await succeed('domain', 'claim', 'b.example', 'shop', '--yes')
-    await succeed('dns', 'add', 'b.example', 'www', 'TXT', 'of Bob', ...asBob)
+    await succeed('domain', 'dns', 'add', 'b.example', 'www', 'TXT', 'of Bob', ...asBob)
 
     await succeed('wallet', 'send', team, '30', '--yes')
     assert.match(
@@ -175,7 +176,7 @@ describe('access to a site', { timeout: 700_000 }, () => {
     await succeed('team', 'remove', 'shop', 'bob', '--yes')
     assert.equal(await works(password), false)
     assert.match((await publish('too late', ...asBob)).stderr, /bob was removed/)
-    assert.match(await succeed('dns', 'list', 'b.example'), /of Bob/)
+    assert.match(await succeed('domain', 'dns', 'list', 'b.example'), /of Bob/)
     assert.match((await run('team', 'remove', 'shop', 'ada', '--yes')).stderr, /last administrator/)
 
     await succeed('name', 'transfer', 'shop', bob, '--yes')

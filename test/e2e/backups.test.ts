@@ -97,8 +97,8 @@ describe('backups of a running edge', { skip }, () => {
     assert.equal(JSON.parse(objects).length, keys.length)
     await sql("CREATE TABLE orders (item); INSERT INTO orders VALUES ('tea')")
     claimed = await inxt(`domain claim example.com shop --yes --roots ${network.rootAddress}`)
-    await inxt('dns add example.com note TXT kept')
-    records = await inxt('dns list example.com')
+    await inxt('domain dns add example.com note TXT kept')
+    records = await inxt('domain dns list example.com')
   })
   after(() => stack.disposeAsync())
 
@@ -144,7 +144,7 @@ describe('backups of a running edge', { skip }, () => {
   test('a database, a bucket, a zone and a site are taken out and put back', async () => {
     await sql('DROP TABLE orders')
     assert.equal(await visit('/objects', 'DELETE'), '[]')
-    await inxt('dns remove example.com note TXT')
+    await inxt('domain dns remove example.com note TXT')
     await writeWhole(at('wrong/index.html'), 'wrong')
     await inxt('publish ./wrong shop --yes')
     let advice = ''
@@ -159,7 +159,7 @@ describe('backups of a running edge', { skip }, () => {
     output(await ran('diff', ['-r', at('site'), at('shop')]))
     assert.deepEqual([await visit('/'), await visit('/objects')], [site['index.html'], objects])
     assert.match(await sql('SELECT item FROM orders'), /tea/)
-    assert.equal(await inxt('dns list example.com'), records)
+    assert.equal(await inxt('domain dns list example.com'), records)
     assert.match((await run('edge extract ./inxt-backup.tar.gz site shop ./site')).stderr, /exists already/)
   })
 

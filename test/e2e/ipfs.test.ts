@@ -254,9 +254,20 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
     assert.notEqual(shown, '404')
     const [wallet, passphrase] = [join(shared.folder, 'key.json'), join(shared.folder, 'passphrase')]
     await writeFile(passphrase, 'a long passphrase for the test')
-    await json('deploy-key', 'new', 'imported', '--out', wallet, '--key-passphrase-file', passphrase, '--yes')
+    await json(
+      'key',
+      'deploy',
+      'new',
+      'imported',
+      '--out',
+      wallet,
+      '--key-passphrase-file',
+      passphrase,
+      '--yes',
+    )
     const { key, endpoints } = await json(
-      'pin-key',
+      'key',
+      'pin',
       'imported',
       '--wallet',
       wallet,
@@ -279,7 +290,7 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
     await allShow('imported', 'pinned')
     await kubo.output('pin', 'remote', 'rm', '--service=b', `--cid=${canonical(pinned)}`)
     await untilAllShow('imported', '404')
-    assert.match((await inxt('deploy-key', 'revoke', 'imported', '--yes')).stderr, /follows the pins/)
+    assert.match((await inxt('key', 'deploy', 'revoke', 'imported', '--yes')).stderr, /follows the pins/)
     assert.match(
       (await kubo.run('pin', 'remote', 'add', '--service=a', pinned)).stderr,
       /may no longer publish/,

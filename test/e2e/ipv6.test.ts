@@ -87,6 +87,7 @@ describe('edges with IPv6', { skip }, () => {
       '$TTL 300\n@ SOA ns.example.net. host 1 7200 3600 1209600 300\n  NS ns.example.net.\n',
     )
     const words = [
+      'domain',
       'zone',
       'publish',
       zone,

@@ -124,7 +124,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   })
 
   test('the list has all kinds of keys, and a revocation names the live version', async () => {
-    await succeed('ada', 'inxt deploy-key new mysite')
+    await succeed('ada', 'inxt key deploy new mysite')
     const steps = await guide('List and revoke keys')
     const [list, revoke] = steps.map(({ command }) => command)
     assertOutput(steps[0]!, await succeed('ada', list!))
@@ -145,7 +145,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.equal(await page(), 'by ci')
     assert.equal((await json<RevokedKey>('bob', revoke!)).isChanged, false)
 
-    await succeed('bob', 'inxt pin-key mysite')
+    await succeed('bob', 'inxt key pin mysite')
     assert.match(await succeed('ada', list!), /pin:mysite .* bob/)
     for (const kind of ['deploy', 'pin', 'purge', 'redis'])
       assert.equal((await json<RevokedKey>('bob', `inxt key revoke ${kind}:mysite`)).isChanged, true)
@@ -178,11 +178,11 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const { token, tsig, warnings } = await json<NewKey>('bob', 'inxt key new acme --domain example.test')
     assert.deepEqual([tsig?.algorithm, warnings], ['hmac-sha256', []])
     tokens.set('acme', token)
-    await succeed('acme', 'inxt dns set example.test note TXT hello')
-    await succeed('ada', 'inxt dns key add example.test old')
+    await succeed('acme', 'inxt domain dns set example.test note TXT hello')
+    await succeed('ada', 'inxt key dns add example.test old')
     assert.match(await succeed('bob', 'inxt key list'), /dns:example\.test\/old .* ada/)
     await succeed('bob', 'inxt key revoke dns:example.test/old && inxt key revoke acme')
-    await refuse('acme', 'inxt dns set example.test note TXT again', /the key acme was revoked/)
+    await refuse('acme', 'inxt domain dns set example.test note TXT again', /the key acme was revoked/)
     assert.doesNotMatch(await succeed('bob', 'inxt key list'), /acme|\/old/)
   })
 

@@ -152,11 +152,14 @@ describe('moving a signed domain to the edges', { skip }, () => {
   })
 
   test('a second machine changes records, but cannot break the domain', async () => {
-    await lab.type('inxt dns set example.com "*.blog" SITE mysite', 'second')
+    await lab.type('inxt domain dns set example.com "*.blog" SITE mysite', 'second')
     await lab.atEdges('a.blog.example.com A', /IN\sA\s127/, 2000)
     await lab.answered(resolverAddress, 'a.blog.example.com A', / ad;.*IN\sA\s127/s)
     await lab.answered(resolverAddress, 'a.blog.example.com AAAA', /NOERROR.* ad;/s)
-    assert.match((await lab.try('inxt dns sign example.com', 'second')).stderr, /would reject the domain/)
+    assert.match(
+      (await lab.try('inxt domain dns sign example.com', 'second')).stderr,
+      /would reject the domain/,
+    )
     await lab.namespace.file('few', '@ 60 A 192.0.2.1\n')
     assert.match(
       (await lab.try('inxt domain import example.com few', 'second')).stderr,
@@ -167,7 +170,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
   test('the second machine replaces the keys without those of the first, and no answer is wrong', async () => {
     const shown = await lab.type('inxt domain show example.com', 'second')
     assert.match(shown, /inxt domain dns sign example\.com --new-key/)
-    const replace = 'inxt dns sign example.com --new-key'
+    const replace = 'inxt domain dns sign example.com --new-key'
     const newDs = recordIn((await lab.try(replace, 'second')).stderr, 'DS')
     await lab.setParent(`${delegation}${ds}${newDs}`)
     assert.match((await lab.try(replace, 'second')).stderr, /may not know the new DS record/)
@@ -178,17 +181,17 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await endWaiting('dsSeenAtS')
     assert.match(await lab.type(replace, 'second'), /remove the old DS record/)
     await watcher.passed()
-    assert.match((await lab.try('inxt dns sign example.com')).stderr, /would reject the domain/)
+    assert.match((await lab.try('inxt domain dns sign example.com')).stderr, /would reject the domain/)
     await lab.setParent(`${delegation}${newDs}`)
     await endWaiting('sinceS')
-    await lab.type('inxt dns sign example.com', 'second')
+    await lab.type('inxt domain dns sign example.com', 'second')
     await lab.atEdges('+short example.com DNSKEY', /^(25\d .*\n){2}$/)
     await watcher.passed()
   })
 
   test('a host and its alias have certificates when they change from an address to a site', async () => {
-    await lab.type(`inxt dns set example.com store A ${providerAddress} --ttl 3600`)
-    await lab.type('inxt dns set example.com www.store CNAME store')
+    await lab.type(`inxt domain dns set example.com store A ${providerAddress} --ttl 3600`)
+    await lab.type('inxt domain dns set example.com www.store CNAME store')
     // With the old address in this cache, only DNS-01 can succeed.
     await lab.answered(authorityResolver, '+short www.store.example.com A', new RegExp(providerAddress))
     const [move] = await stepsIn('operating/certificates.md', 'Move a host to a site')
@@ -202,8 +205,8 @@ describe('moving a signed domain to the edges', { skip }, () => {
   })
 
   test('a host keeps its address if CAA records forbid its certificate', async () => {
-    await lab.type(`inxt dns set example.com bank A ${providerAddress}`)
-    await lab.type('inxt dns set example.com bank CAA 0 issue other.example')
+    await lab.type(`inxt domain dns set example.com bank A ${providerAddress}`)
+    await lab.type('inxt domain dns set example.com bank CAA 0 issue other.example')
     const [, refused] = await stepsIn('operating/certificates.md', 'Move a host to a site')
     const { code, stderr } = await lab.try(refused!.command)
     assert.equal(code, 1)
@@ -212,7 +215,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
   })
 
   test('nsupdate changes what its key allows, until the key is revoked', async () => {
-    await lab.type('inxt dns key add example.com acme --name _acme-challenge --type TXT')
+    await lab.type('inxt key dns add example.com acme --name _acme-challenge --type TXT')
     const update = (record: string) => {
       const script = `server ${lab.network.edges[0]!.address}\nzone example.com\nupdate add ${record}\nsend\n`
       return lab.try(`echo '${script}' | nsupdate -k acme.example.com.key`)
@@ -220,7 +223,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
     assert.equal((await update('_acme-challenge.example.com 2 TXT token')).stderr, '')
     await lab.atEdges('_acme-challenge.example.com TXT', /"token"/, 2000)
     assert.match((await update('mail.example.com 2 A 203.0.113.1')).stderr, /REFUSED/)
-    await lab.type('inxt dns key revoke example.com acme')
+    await lab.type('inxt key dns revoke example.com acme')
     assert.match((await update('_acme-challenge.example.com 2 TXT late')).stderr, /NOTAUTH/)
   })
 

@@ -49,7 +49,7 @@ test('a network is the secondary of another one', { skip: labMissing() }, async 
       async () => (await digAt(edge, '+short', domain, type)).stdout.includes(text) || undefined,
     )
 
-  await first.json('ada', `dns add ${domain} @ MX 10 mail.example.net.`)
+  await first.json('ada', `domain dns add ${domain} @ MX 10 mail.example.net.`)
   await first.json('ada', `key dns add ${domain} partner --read-only --tsig-file ${key}`)
   await first.json('ada', `domain dns secondary add ${domain} ${second.server} --key-name partner`)
   await answers(first, 'MX', 'mail.example.net')
@@ -57,7 +57,7 @@ test('a network is the secondary of another one', { skip: labMissing() }, async 
   const handedOver = join(first.folder, `partner.${domain}.key`)
   await second.json('ada', `domain dns primary set ${domain} ${first.server} --tsig-file ${handedOver}`)
   await answers(second, 'MX', 'mail.example.net')
-  await first.json('ada', `dns add ${domain} @ TXT later`)
+  await first.json('ada', `domain dns add ${domain} @ TXT later`)
   await answers(second, 'TXT', 'later')
 
   await first.json('ada', `key dns revoke ${domain} partner`)

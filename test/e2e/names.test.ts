@@ -123,7 +123,7 @@ describe('names', () => {
 
   test('reserved names are refused by every command', async () => {
     const rows = ['name register ns --yes', 'name renew ns --yes', 'name set ns --content none --yes']
-    for (const row of [...rows, 'domain claim example.com ns --yes', 'zone publish none.zone ns'])
+    for (const row of [...rows, 'domain claim example.com ns --yes', 'domain zone publish none.zone ns'])
       await fails([...row.split(' '), '--data', data], /for the network itself/)
   })
 
@@ -198,7 +198,7 @@ describe('names', () => {
       if (before === undefined) delete process.env['XDG_CACHE_HOME']
       else process.env['XDG_CACHE_HOME'] = before
     })
-    const words = ['deploy', '--rpc', network.rpc, '--wallet', network.walletFile, '--out', out]
+    const words = ['network', 'deploy', '--rpc', network.rpc, '--wallet', network.walletFile, '--out', out]
     await fails([...words, '--preset', 'production'], /Choose where INXT comes from/)
     const supply = [...words, '--supply', '1000000', '--holder', publisher]
     await fails(supply, /Specify the accounts: --governor, --treasury/)

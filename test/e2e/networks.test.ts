@@ -70,7 +70,17 @@ describe('a network on a chain of its own', { skip: toolsMissing('dig', 'curl') 
     chain = await startAnvil({ port: port('chain'), chainId })
     const wallet = ['--wallet', file('wallet-0.json'), '--yes']
     await importWallet(0)
-    await inxt('deploy', '--rpc', chain.url, '--preset', 'devnet', '--out', place.folder, ...wallet)
+    await inxt(
+      'network',
+      'deploy',
+      '--rpc',
+      chain.url,
+      '--preset',
+      'devnet',
+      '--out',
+      place.folder,
+      ...wallet,
+    )
     await inxt('network', 'add', file(`${chainId}-network.json`), '--name', 'private')
     await inxt('network', 'use', 'private')
     for (const account of [1, 2]) {

@@ -220,7 +220,18 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
       file,
       '$TTL 300\n@ SOA ns.example.net. hostmaster 1 7200 3600 1209600 300\n NS ns.example.net.\n',
     )
-    const words = ['zone', 'publish', file, site, '--data', folder, '--keys', join(folder, 'keys'), '--json']
+    const words = [
+      'domain',
+      'zone',
+      'publish',
+      file,
+      site,
+      '--data',
+      folder,
+      '--keys',
+      join(folder, 'keys'),
+      '--json',
+    ]
     const { code, stderr } = await inxt(words)
     assert.equal(code, 0, stderr)
 

@@ -171,7 +171,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
   })
 
   test('a build server publishes with a deploy key and the profile at the suffix', async () => {
-    await run(laptop, 'inxt deploy-key new mysite')
+    await run(laptop, 'inxt key deploy new mysite')
     const builder = 'XDG_CONFIG_HOME=builder NODE_EXTRA_CA_CERTS=issuer.pem inxt'
     await until(
       'the suffix has a certificate',

@@ -43,7 +43,7 @@ export function describeProtectedHosts(team: () => TeamNetwork): void {
     test('a rule for the only host also covers the hosts that are added later', async () => {
       const added = await protect([own])
       await json('domain add hosts.test --unsigned')
-      for (const name of ['staging', 'www']) await json(`dns set hosts.test ${name} SITE intranet`)
+      for (const name of ['staging', 'www']) await json(`domain dns set hosts.test ${name} SITE intranet`)
       await until(`${live} shows the site`, 60_000, async () => (await statusOf(live)) !== 421 || undefined)
       assert.deepEqual(await Promise.all([own, staging, live].map(statusOf)), [401, 401, 401])
       assert.deepEqual(await questions(), [])

@@ -77,7 +77,7 @@ describe('a site that is nothing but its origin', () => {
 
   test('is purged by an HTTP call with a key, also at an edge that was paused', async () => {
     const [first, paused] = shared.network.edges as [NetworkEdge, NetworkEdge]
-    const { key } = await json('purge-key', 'front')
+    const { key } = await json('key', 'purge', 'front')
     const purge = (name: string, bearer: string) =>
       send(
         first,
@@ -96,7 +96,7 @@ describe('a site that is nothing but its origin', () => {
       process.kill(paused.pid, 'SIGCONT')
     }
     assert.equal(await versionsAt('/b'), '3')
-    await json('purge-key', 'front', '--revoke', '--yes')
+    await json('key', 'purge', 'front', '--revoke', '--yes')
     await until(
       'the key is refused',
       60_000,

@@ -167,7 +167,7 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
     )
     await serves('five')
 
-    await succeed('inxt deploy-key revoke mysite --yes')
+    await succeed('inxt key deploy revoke mysite --yes')
     const { code, stdout } = await run('inxt promote mysite --wallet mysite.deploy-key.json --json')
     assert.deepEqual([code, JSON.parse(stdout).error.code], [1, 'name/taken'])
   })

@@ -82,7 +82,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     const [cid] = /baf\w{50,}/.exec((await callers.run('founder', 'publish site shop --json')).stdout)!
     for (const line of ['publish site spare', 'publish site blog']) await callers.json('founder', line)
     await delegate(network, await callers.run('founder', 'domain claim shop.test shop --yes'), stack)
-    await callers.json('founder', 'dns key add shop.test transfer --read-only')
+    await callers.json('founder', 'key dns add shop.test transfer --read-only')
     await callers.make()
     const { address, dnsPort } = network.edges[0]!
     const ask = () => ran('dig', ['+short', '-p', `${dnsPort}`, `@${address}`, 'shop.test', 'SOA'])

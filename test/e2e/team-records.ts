@@ -33,33 +33,33 @@ export function describeTeamRecords(network: () => TeamNetwork): void {
     })
 
     test('a member who is invited to a domain lists and changes no other', async () => {
-      const { stdout } = await network().run('customer', 'dns list')
+      const { stdout } = await network().run('customer', 'domain dns list')
       assert.deepEqual(stdout.trim().replace(/ +/g, ' ').split('\n ').slice(1), [
         `${own} 60 MX 10 a.example.net.`,
         `${own} 60 MX 20 b.example.net.`,
       ])
-      assert.match(await refusal(`dns remove ${other} 1 PTR`), /customer has no right/)
+      assert.match(await refusal(`domain dns remove ${other} 1 PTR`), /customer has no right/)
     })
 
     test('undo skips the changes of colleagues and keys, and only the last MX record is guarded', async () => {
       await asCustomer(`key dns add ${own} router --name home --out router.key`)
-      await asCustomer(`dns remove ${own} @ MX 20 b.example.net.`)
-      assert.match(await refusal(`dns remove ${own} @ MX 10 a.example.net.`), /--drop-mx/)
-      await asCustomer(`dns remove ${own} @ MX --drop-mx`)
-      await asCustomer(`dns set ${own} home A 192.0.2.7 --key router.key`)
-      await assert.rejects(asAgency(`dns undo ${own}`), /created or imported the zone/)
-      const { change } = await asAgency<RecordChange>(`dns set ${own} note TXT agency`)
-      const undo = async (more = '') => (await asCustomer(`dns undo ${own}${more}`)).difference
+      await asCustomer(`domain dns remove ${own} @ MX 20 b.example.net.`)
+      assert.match(await refusal(`domain dns remove ${own} @ MX 10 a.example.net.`), /--drop-mx/)
+      await asCustomer(`domain dns remove ${own} @ MX --drop-mx`)
+      await asCustomer(`domain dns set ${own} home A 192.0.2.7 --key router.key`)
+      await assert.rejects(asAgency(`domain dns undo ${own}`), /created or imported the zone/)
+      const { change } = await asAgency<RecordChange>(`domain dns set ${own} note TXT agency`)
+      const undo = async (more = '') => (await asCustomer(`domain dns undo ${own}${more}`)).difference
       assert.deepEqual(await undo(), ['+ @ 60 MX 10 a.example.net.'])
       assert.deepEqual(await undo(' --key router.key'), ['- home 300 A 192.0.2.7'])
-      assert.match(await refusal(`dns undo ${own} --key router.key`), /no change of yours/)
+      assert.match(await refusal(`domain dns undo ${own} --key router.key`), /no change of yours/)
       assert.deepEqual(await undo(` ${change}`), ['- note 300 TXT "agency"'])
     })
 
     test('the export of all domains replaces no file, and is read back as the same zones', async () => {
-      assert.match(await refusal('dns export --out provider'), /provider is not empty/)
+      assert.match(await refusal('domain dns export --out provider'), /provider is not empty/)
       await asAgency(`network role customer publisher --domain ${own} --domain ${other}`)
-      await asCustomer('dns export --out saved')
+      await asCustomer('domain dns export --out saved')
       const files = await readdir(join(network().folder, 'saved'))
       assert.deepEqual(files, ['0_26.9.0.192.in-addr.arpa.zone', `${own}.zone`])
       const { stdout } = await network().run('customer', 'domain add ./saved --unsigned')

@@ -53,7 +53,7 @@ describe('an owner’s zone', { skip: toolsMissing(...witnesses) }, () => {
   const zone = async (...words: string[]): Promise<Published> => {
     const keys = join(place.folder, 'keys')
     return JSON.parse(
-      outputOf(await run(['zone', ...words, '--data', data, '--keys', keys, '--json'])),
+      outputOf(await run(['domain', 'zone', ...words, '--data', data, '--keys', keys, '--json'])),
     ) as Published
   }
   const serials = async (): Promise<string[]> => {
@@ -117,7 +117,17 @@ describe('an owner’s zone', { skip: toolsMissing(...witnesses) }, () => {
     const unheld = join(place.folder, 'unheld.zone')
     const keys = join(place.folder, 'unheld-keys')
     await writeFile(unheld, zoneText('192.0.2.40'))
-    const { code, stderr } = await run(['zone', 'publish', unheld, 'unheld', '--data', data, '--keys', keys])
+    const { code, stderr } = await run([
+      'domain',
+      'zone',
+      'publish',
+      unheld,
+      'unheld',
+      '--data',
+      data,
+      '--keys',
+      keys,
+    ])
     assert.notEqual(code, 0)
     assert.match(stderr, /the name unheld is not registered/)
     const left = await readdir(place.folder)
@@ -281,7 +291,7 @@ describe('a zone file that is signed while it is queried', { skip: toolsMissing(
       let server: Started | undefined
       try {
         await writeFile(file, zoneText('192.0.2.25'))
-        await inxt(['zone', 'keys', '--make', '--algorithm', algorithm, ...keys])
+        await inxt(['domain', 'zone', 'keys', '--make', '--algorithm', algorithm, ...keys])
         const words = ['serve', 'dns', `example.com=${file}`, '--dns', '127.0.0.1:0']
         server = startInxt([...words, '--sign-online', join(folder, 'keys')])
         const port = Number((await server.printed(/ready: DNS 127\.0\.0\.1:(\d+)\D/))[1])

@@ -1,7 +1,6 @@
 // Generates docs/reference/commands.md from the definitions that also produce `--help`.
 
 import type { Command, Option } from 'commander'
-import { earlierSpellings } from '../../cli/earlier-releases/spellings.ts'
 import { program } from '../../cli/program.ts'
 
 const keyOf = ({ flags, description, defaultValue }: Option): string =>
@@ -31,7 +30,6 @@ export function commandsPage(): string {
   const common = commonOptions.flatMap(({ long, flags, description }) =>
     long === '--json' ? [] : `| \`${flags}\` | ${prose(description)} |`,
   )
-  const spellings = earlierSpellings.map(([old, present]) => `| \`${old}\` | \`inxt ${present}\` |`)
   return `# Commands
 
 This page lists every command of \`inxt\` with its arguments and options. \`--help\` prints the same for one command.
@@ -50,15 +48,7 @@ Each command below names those of these options that it takes.
 | \`--json\` | print errors as JSON, and the result too if the command has one |
 ${common.join('\n')}
 
-${sections.join('\n')}
-## Earlier spellings
-
-These words still work after \`inxt\`, with the same arguments and options.
-
-| earlier | now |
-|---|---|
-${spellings.join('\n')}
-`
+${sections.join('\n')}`
 }
 
 /** Lists the commands without subcommands, and without the word `inxt`. */

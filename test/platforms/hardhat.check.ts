@@ -156,7 +156,7 @@ describe('Hardhat', { concurrency: true }, () => {
         }
         await inxt(`stats mysite --account ${safe}`)
         assert.notEqual((await attempt('stats mysite')).code, 0, 'the signer alone is not the owner')
-        assert.deepEqual(await asSafe('deploy-key new mysite --eth 0'), [2])
+        assert.deepEqual(await asSafe('key deploy new mysite --eth 0'), [2])
         const revoke = JSON.parse(await inxt(`redis mysite --revoke --account ${safe}`))
         const { blockNumber } = (await execute(revoke[0])) as { blockNumber: number }
         await until('both edges have read a change of text records', 60_000, async () =>

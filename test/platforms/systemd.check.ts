@@ -69,7 +69,7 @@ describe('under systemd', () => {
     stack.defer(() => chain.stop())
     stack.defer(() => machine?.[Symbol.asyncDispose]())
     await replaceMachine()
-    await machine.run(`inxt deploy --rpc ${chain.url} --wallet renewal-wallet.json --out . --yes`)
+    await machine.run(`inxt network deploy --rpc ${chain.url} --wallet renewal-wallet.json --out . --yes`)
   })
   after(() => stack.disposeAsync())
 

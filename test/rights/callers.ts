@@ -95,7 +95,7 @@ export class Callers implements Disposable {
     const name = hasScopes ? 'deploy-key-with-scopes' : 'deploy-key'
     const scopes = hasScopes ? 'all' : 'publish'
     for (const site of ['shop', 'spare'])
-      await this.json('administrator', `deploy-key new ${site} --out ${name}.json --scope ${scopes} --yes`)
+      await this.json('administrator', `key deploy new ${site} --out ${name}.json --scope ${scopes} --yes`)
     const token = await this.#tokenIn(join(this.#network.folder, `${name}.json`))
     const has = ({ deployKey }: Right): boolean => deployKey === 'yes' || (hasScopes && deployKey === 'scope')
     return { name, token, isMember: false, has }

@@ -237,7 +237,7 @@ export function changeRecord(soak: Soak, domain: Domain | Zone, by: Actor): Prom
   const fact = soak.team.record(domain, label)
   const value = isSet(fact.value) && soak.chance(0.3) ? absent : soak.unique('text')
   const words = `${domain.name} ${label} TXT`
-  const line = value === absent ? `dns remove ${words}` : `dns set ${words} ${value}`
+  const line = value === absent ? `domain dns remove ${words}` : `domain dns set ${words} ${value}`
   return fact.change(value, () => soak.as(by, line))
 }
 

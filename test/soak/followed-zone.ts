@@ -50,10 +50,10 @@ export class FollowedZone {
   async sign(): Promise<void> {
     const { network } = this.#soak
     this.#folder = await temporaryFolder('followers', this.#stack)
-    const { ds } = await this.#run<{ ds: string[] }>(`dns sign ${this.name}`)
+    const { ds } = await this.#run<{ ds: string[] }>(`domain dns sign ${this.name}`)
     await this.#run(`key dns add ${this.name} second --read-only --out ${this.name}.key`)
     this.#key = (await network.sequencer.run(`cat ${this.name}.key`)).stdout
-    await this.#run(`dns secondary add ${this.name} ${address} --key-name second`)
+    await this.#run(`domain dns secondary add ${this.name} ${address} --key-name second`)
     const unbound = [
       `server:\ninterface: ${address}@${resolverPort}\naccess-control: 0.0.0.0/0 allow\ndo-ip6: no`,
       `username: ""\nchroot: ""\npidfile: ""\nuse-syslog: no\noutgoing-interface: ${address}`,
@@ -68,12 +68,14 @@ export class FollowedZone {
 
   change(): Promise<Outcome> {
     const [soak, text] = [this.#soak, this.#soak.unique('text')]
-    const words = `dns set ${this.name} note TXT ${text} --ttl ${ttlS}`
+    const words = `domain dns set ${this.name} note TXT ${text} --ttl ${ttlS}`
     return this.note.change(text, () => soak.as(soak.team.administrators[0]!, words))
   }
 
   async nameServerInSpf(): Promise<void> {
-    await this.#run(`dns set ${this.name} @ TXT 'v=spf1 ip4:${this.#soak.network.sequencer.address} -all'`)
+    await this.#run(
+      `domain dns set ${this.name} @ TXT 'v=spf1 ip4:${this.#soak.network.sequencer.address} -all'`,
+    )
   }
 
   /** Knot keeps the former address too, so it would notice a server that answers there. */

@@ -63,8 +63,8 @@ export const restoreActions: Steps = {
 
 async function loseRecord(soak: Soak, domain: Domain | Zone, by: Member): Promise<Accident> {
   const [fact, text] = [soak.team.record(domain, 'a'), soak.unique('text')]
-  await fact.change(text, () => soak.as(by, `dns set ${domain.name} a TXT ${text}`))
-  const remove = () => soak.as(by, `dns remove ${domain.name} a TXT`)
+  await fact.change(text, () => soak.as(by, `domain dns set ${domain.name} a TXT ${text}`))
+  const remove = () => soak.as(by, `domain dns remove ${domain.name} a TXT`)
   return { by, item: `zone ${domain.name}`, fact, happen: () => fact.change(absent, remove) }
 }
 

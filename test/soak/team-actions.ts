@@ -107,7 +107,7 @@ export const teamActions: Steps = {
       if (own !== undefined) await changeRecord(soak, own, member)
       const other = soak.pick(servedZones.filter(zone => zone !== own))
       if (other === undefined) return undefined
-      const { result } = await soak.as(member, `dns set ${other.name} a TXT refused`, {
+      const { result } = await soak.as(member, `domain dns set ${other.name} a TXT refused`, {
         expected: ['access/denied'],
       })
       if (result === 'confirmed')
@@ -136,7 +136,7 @@ export const teamActions: Steps = {
         `publish ./refused ${site.name} --timeout 25`,
         `key new ${soak.unique('key')} --site ${site.name}`,
         'network invite administrator',
-        ...(domain === undefined ? [] : [`dns set ${domain.name} a TXT refused`]),
+        ...(domain === undefined ? [] : [`domain dns set ${domain.name} a TXT refused`]),
       ])!
       // The profile of a removed member may name only servers that have left.
       const gone = actor.state === 'ended' && soak.network.leftCount > 0 ? absence : []

@@ -196,7 +196,7 @@ async function addRecord(soak: Soak, nginx: Nginx): Promise<Pick<Target, 'kind' 
   const name = `${label}.${domain.name}`
   const fact = soak.team.fact(`the record ${name}`, async address => `${await lookUp(address, name, 'A')}`)
   const add = (words: string) => () =>
-    soak.as(soak.memberFor(domain.site), `dns add ${domain.name} ${label} A ${words}`)
+    soak.as(soak.memberFor(domain.site), `domain dns add ${domain.name} ${label} A ${words}`)
   await soak.insist(() => fact.change(hub, add(`${hub} --check http:${nginx.port}/health`)))
   await soak.insist(add(`${backupAddress} --backup`))
   return { kind: 'record', name, fact }

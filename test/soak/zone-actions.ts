@@ -79,7 +79,7 @@ export const zoneActions: Steps = {
       )
       await fact.change('implied', async () => ({ result: 'confirmed' }))
       return fact.change(absent, () =>
-        soak.as(soak.actorFor(domain.site), `dns remove ${domain.name} www SITE`),
+        soak.as(soak.actorFor(domain.site), `domain dns remove ${domain.name} www SITE`),
       )
     },
   },
@@ -144,7 +144,7 @@ const rolled = new WeakSet<Zone>()
 
 async function useKeys(soak: Soak, zone: Zone): Promise<void> {
   const sign = (option = '') =>
-    soak.as<{ ds: string[] }>(soak.pick(soak.team.administrators)!, `dns sign ${zone.name}${option}`)
+    soak.as<{ ds: string[] }>(soak.pick(soak.team.administrators)!, `domain dns sign ${zone.name}${option}`)
   const requireSameDs = ({ ds }: { ds: string[] }): void => {
     const known = knownDs.get(zone) ?? `${ds}`
     knownDs.set(zone, known)
@@ -181,7 +181,8 @@ async function releaseZone(soak: Soak, zone: Zone): Promise<void> {
 async function undoRelease(soak: Soak, zone: Zone): Promise<unknown> {
   const { team } = soak
   const asAnybody = <T>(line: string) => soak.as<T>(soak.pick(team.administrators)!, line)
-  const history = () => asAnybody<{ changes: { id: string }[] }>(`dns history ${zone.name} --count 1000`)
+  const history = () =>
+    asAnybody<{ changes: { id: string }[] }>(`domain dns history ${zone.name} --count 1000`)
   const [text, before] = [zone.content.value, await history()]
   if (text === undefined || before.result !== 'confirmed') return impossible
   zone.isServed = false

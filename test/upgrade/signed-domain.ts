@@ -38,8 +38,8 @@ export async function publishSignedDomain(
   writeFileSync(join(servers.folder, 'root.zone'), rootZone(claimed.servers))
   const serveRoot = ['serve', 'dns', '.=root.zone', '--dns', `${rootServer}:53`]
   stack.use(startInxt(serveRoot, servers.launchOf(projectRoot, rootServer)))
-  await inxt(`dns add ${domain} @ MX 10 mail.example.net`)
-  await inxt(`dns sign ${domain}`)
+  await inxt(`domain dns add ${domain} @ MX 10 mail.example.net`)
+  await inxt(`domain dns sign ${domain}`)
 
   const anchor = join(servers.folder, 'anchor')
   const expected = await until('all edges serve the domain alike', 180_000, async () => {

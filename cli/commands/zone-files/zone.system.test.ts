@@ -321,7 +321,10 @@ describe('inxt domain zone', () => {
       const main = join(import.meta.dirname, '..', '..', 'inxt.mjs')
       const { INXT_PASSPHRASE: _, ...env } = process.env
       const options = ['--zone', 'example.com', '--json']
-      return execFileSync(process.execPath, [main, 'zone', ...words, ...options], { encoding: 'utf8', env })
+      return execFileSync(process.execPath, [main, 'domain', 'zone', ...words, ...options], {
+        encoding: 'utf8',
+        env,
+      })
     }
     const out = at('sealed.signed')
     const keys = ['--keys', at('sealed')]
