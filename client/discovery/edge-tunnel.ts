@@ -51,12 +51,12 @@ export async function carryRequests(
     now: Date.now,
     seal: (to: string, text: Uint8Array, purpose: string) => sealBox(text, publicKeyOf(to), purpose),
   }
-  /** Stays undefined at an edge of 0.6.0. */
   let heartbeat: TLSSocket | undefined
   let needsHeartbeat = true
   let isOpen = false
   const watch = (socket: TLSSocket): void => {
     heartbeat = socket
+    needsHeartbeat = false
     exchangeHeartbeats(socket, realClock.after, beat)
     socket.once('close', () => {
       if (isOpen && !signal.aborted) onInterrupted()
@@ -79,8 +79,7 @@ export async function carryRequests(
       timeoutMs: connectMs,
     })
     addAbortSignal(signal, socket).on('error', () => {})
-    if (ALPNProtocols.length > 0) needsHeartbeat = false
-    if (socket.alpnProtocol) return watch(socket)
+    if (ALPNProtocols.length > 0) return watch(socket)
     const timer = setTimeout(() => socket.destroy(), unusedMs)
     socket.allowHalfOpen = isTcp
     waiting.add(socket)
@@ -113,8 +112,6 @@ export async function carryRequests(
     const isCut: boolean =
       failed !== undefined && results.every(({ status }) => status === 'rejected') && waiting.size === 0
     failure = isCut ? { since: failure?.since ?? performance.now(), why: failed!.reason.message } : undefined
-    // An edge that restarts may have been upgraded.
-    needsHeartbeat ||= isCut && heartbeat === undefined
     if (failed !== undefined) await delay(retryMs, signal)
     else if (waiting.size >= waitingMax && !needsHeartbeat)
       await delay(unusedMs, AbortSignal.any([signal, pause.signal]))

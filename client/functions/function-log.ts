@@ -11,7 +11,7 @@ export interface FunctionLogLine {
   readonly at: number
   readonly level: string
   readonly text: string
-  /** Method and path, or a schedule. Absent outside a request, and in lines from release 0.3.0. */
+  /** Method and path, or a schedule. Absent outside a request. */
   readonly request?: string | undefined
   /** Id shared by all lines of one request. */
   readonly requestId?: string | undefined

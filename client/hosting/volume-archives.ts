@@ -50,7 +50,7 @@ async function save(machine: MachineAccess, volume: string, file: string) {
 export async function importVolume(request: VolumeRequest): Promise<void> {
   const { site, volume } = request
   await using archive = await openFile(request.file, 'r')
-  // Edges of release 0.6.0 accept a truncated archive. A pipe can be read only once.
+  // A pipe can be read only once.
   if ((await archive.stat()).isFile()) {
     const parts = completeTar(archive.createReadStream({ start: 0, autoClose: false }), request.file)
     await finished(Readable.from(parts).resume())

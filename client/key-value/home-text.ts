@@ -10,5 +10,5 @@ export function homeText(name: string, { home, leaders, isSilent }: HomeEdge): s
   if (others.length === 0) return text
   const lead = `${listed(others)} ${others.length === 1 ? 'leads' : 'lead'} the site's stores`
   if (isSilent) return `${text} It does not answer, so ${lead} until it is back.`
-  return `${text} For now, ${lead}. The home edge takes over once it has copied them, unless it runs release 0.8.0.`
+  return `${text} For now, ${lead}. The home edge takes over once it has copied them.`
 }

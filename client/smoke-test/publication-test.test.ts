@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { fileLimits } from '../../base/io/file.ts'
@@ -44,12 +45,14 @@ async function publishing(
   /** The holder that the grant named, by route. */
   const holders = new Map<string, GrantHolder | undefined>()
   const signed: string[] = []
-  const listener: RequestListener = ({ url = '', headers }, response) => {
+  const listener: RequestListener = async (request, response) => {
+    const { url = '', headers } = request
     const route = url.replace(/\/baf\w+/, '')
     requests.push(route)
     if (headers.authorization) holders.set(route, decodeGrant(headers.authorization, Date.now()).holder)
-    const answer = answers[route]
-    const pageStatus = requests.includes('/inxt/uploads/trial') ? migratedStatus : 200
+    const pageStatus = requests.includes('/inxt/uploads/migrations') ? migratedStatus : 200
+    const isLive = (await text(request)).includes('"live"')
+    const answer = answers[route] && isLive ? { status: pageStatus } : answers[route]
     const status = route.startsWith('/inxt/') ? 404 : pageStatus
     response.writeHead(answer ? 200 : status).end(JSON.stringify(answer))
   }
@@ -94,7 +97,7 @@ async function publishing(
 }
 
 test('a static site costs one request, which runs during the upload', async t => {
-  const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], visited } }
+  const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], seen: [], visited } }
   const { requests, asked, deploy } = await publishing(t, { 'index.html': '', 'about.html': '' }, answers)
   await asked
   assert.deepEqual(requests, ['/inxt/visits/shop'])
@@ -102,10 +105,11 @@ test('a static site costs one request, which runs during the upload', async t =>
   assert.deepEqual(requests, ['/inxt/visits/shop', 'live'])
 })
 
-test('an edge of release 0.5.0 still stops a version whose start page fails', async t => {
+test('a version whose start page fails is stopped, and the error names its migrations', async t => {
   const appliedMigrations = ['the database shop got the migrations 2.sql']
   const answers = {
-    '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations },
+    '/inxt/uploads/migrations': { appliedMigrations, missingMigrations: [] },
+    '/inxt/uploads/trial/page': { status: 500 },
   }
   const { requests, deploy } = await publishing(t, withFunctions, answers)
   await assert.rejects(deploy(), {
@@ -120,7 +124,8 @@ test('an edge of release 0.5.0 still stops a version whose start page fails', as
 test('if a migration has broken the live site, the error says so, and names both ways to restore', async t => {
   const appliedMigrations = ['the database shop got the migrations 2.sql']
   const answers = {
-    '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations },
+    '/inxt/uploads/migrations': { appliedMigrations, missingMigrations: [] },
+    '/inxt/uploads/trial/page': { status: 500 },
   }
   const { deploy } = await publishing(t, withFunctions, answers, { migratedStatus: 500 })
   await assert.rejects(deploy(), {
@@ -129,9 +134,9 @@ test('if a migration has broken the live site, the error says so, and names both
   })
 })
 
-test('a page named _smoke-test, which earlier releases serve, is reported as removed', async t => {
+test('a visited page named _smoke-test is reported as removed', async t => {
   const pages = [{ ...visited[0]!, path: '/_smoke-test' }]
-  const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], visited: pages } }
+  const answers = { '/inxt/visits/shop': { host: 'shop.inxt', named: [], seen: [], visited: pages } }
   const resolve = (path: string) =>
     path === '_smoke-test'
       ? ({ kind: 'file', cid: 'cid', sizeBytes: 2 } as const)
@@ -149,29 +154,21 @@ test('a page named _smoke-test, which earlier releases serve, is reported as rem
 })
 
 test('each grant of a publication names its holder, and a wallet signs once', async t => {
-  const answers = { '/inxt/uploads/trial': { tried: { status: 200 } } }
+  const answers = { '/inxt/uploads/trial/page': { status: 200 } }
   const { holders, holder, signed, deploy } = await publishing(t, withFunctions, answers, {
     wallet: 'external',
   })
   await deploy()
-  const routes = [
-    'visits/shop',
-    'uploads/stores',
-    'uploads/trial/page',
-    'uploads/migrations',
-    'uploads/trial',
-  ]
+  const routes = ['visits/shop', 'uploads/stores', 'uploads/trial/page', 'uploads/migrations']
   assert.deepEqual(holders, new Map(routes.map(route => [`/inxt/${route}`, holder])))
   assert.equal(signed.length, 1)
 })
 
-test('without an encrypted channel, only the smoke test of release 0.5.0 gets a grant', async t => {
-  const answers = { '/inxt/uploads/trial': { tried: { status: 200 } } }
-  const { holders, signed, deploy } = await publishing(t, withFunctions, answers, { isPlain: true })
+test('without an encrypted channel, nothing is signed', async t => {
+  const { holders, signed, deploy } = await publishing(t, withFunctions, {}, { isPlain: true })
   await deploy()
-  assert.deepEqual([...holders], [['/inxt/uploads/trial', undefined]])
-  assert.equal(signed.length, 1)
-  const files = await publishing(t, { 'index.html': '' }, answers, { isPlain: true })
+  assert.deepEqual([[...holders], signed], [[], []])
+  const files = await publishing(t, { 'index.html': '' }, {}, { isPlain: true })
   await files.deploy()
   assert.deepEqual([files.requests, files.signed], [['live'], []])
 })

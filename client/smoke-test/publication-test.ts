@@ -245,12 +245,7 @@ export class PublicationTest implements Disposable {
       if (broken.length > 0) throw this.#refusal(broken)
       return 'the migrations are tested'
     }
-    const outcome = hasFunctions ? await smokeTest.tryStartPage(changes) : 'untested'
-    if (typeof outcome === 'object')
-      throw this.#refusal([{ ...outcome, host: (await this.#visits).host, path: '/' }])
-    return outcome === 'passed'
-      ? 'the new version is tested with its start page'
-      : 'note: no edge can test the version, so it is tested when it is live'
+    return 'note: no edge can test the version, so it is tested when it is live'
   }
 
   #refusal(broken: readonly PageResult[]): Error {

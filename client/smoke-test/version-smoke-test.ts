@@ -28,8 +28,6 @@ const edgesAsked = 8
 const migrationMs = 120_000
 /** An edge may have to load a large program first. */
 const pageMs = 30_000
-/** More than one, because an edge may be busy. */
-const failuresMax = 2
 
 const renamedStoreFinding = (stores: string): Finding => ({
   check: 'renamed-store',
@@ -146,33 +144,6 @@ export class VersionSmokeTest {
     await this.#noteUnchecked()
   }
 
-  /**
-   * Migrates and compares the start pages, which needs no encrypted channel. Returns the answer of the
-   * new version if only that one fails. Faults: publish/broken for missing migrations, wallet/*.
-   */
-  async tryStartPage(changes: DataChanges): Promise<PageAnswer | 'passed' | 'untested'> {
-    const authorization = await this.#signOnce()
-    if (authorization === undefined) return 'untested'
-    const failures: PageAnswer[] = []
-    let liveWorks = false
-    const waiting = this.edges
-    while (waiting.length > 0 && failures.length < failuresMax) {
-      const edge = waiting.shift()!
-      const call = this.#callTo(edge, authorization, migrationMs)
-      const answer = await callEdge(await this.#wayTo(edge), publisherApi.tryVersion, call).catch(
-        withoutFault,
-      )
-      if (answer === undefined) continue
-      changes.add(answer.appliedMigrations ?? [])
-      refuseMissingMigrations(this.#label, answer.missingMigrations ?? [])
-      if (answer.tried.status < 500) return 'passed'
-      liveWorks ||= answer.live !== undefined && answer.live.status < 500
-      failures.push({ status: answer.tried.status, about: answer.tried.cause ?? '' })
-      waiting.push(edge)
-    }
-    return liveWorks ? failures[0]! : 'untested'
-  }
-
   async #noteUnchecked(): Promise<void> {
     await this.#session.steps.note(
       `no edge could check the migrations. \`inxt logs ${this.#label}\` names any that are missing`,
@@ -195,7 +166,7 @@ export class VersionSmokeTest {
     return (this.#channel ??= open())
   }
 
-  /** Asks the wallet once. Without a channel, the grant has no holder, and opens only `tryStartPage`. */
+  /** Asks the wallet once. */
   async #signOnce(): Promise<string | undefined> {
     const { wallet } = this.#session.account
     const holder = (await this.#provenChannel())?.holder

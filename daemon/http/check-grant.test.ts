@@ -87,20 +87,20 @@ test('a smoke test and a migration need their own grant, of a key that still has
     current: { caughtUp: async () => {}, confirm, holds: () => true },
   })
   const check = createGrantCheck({ access, now: () => now }, { countSignature() {} })
-  const { tryVersion, migrateVersion } = publisherApi
+  const { checkStores, migrateVersion } = publisherApi
   const migrated = { appliedMigrations: [], missingMigrations: [] }
   const routes = {
-    ...serve(tryVersion, check, async () => ({ tried: { status: 200 } })),
+    ...serve(checkStores, check, async () => ({ renamedStores: [] })),
     ...serve(migrateVersion, check, async () => migrated),
   }
-  const send = async (route: typeof tryVersion | typeof migrateVersion, root: string): Promise<unknown> => {
+  const send = async (route: typeof checkStores | typeof migrateVersion, root: string): Promise<unknown> => {
     const authorization = await grantOf(stranger, root, holder)
     return callRoute(routes, route, { params: { root: cid }, authorization, peer: holder.key })
   }
-  assert.deepEqual(await send(tryVersion, smokeTestRoot + cid), { tried: { status: 200 } })
+  assert.deepEqual(await send(checkStores, smokeTestRoot + cid), { renamedStores: [] })
   assert.deepEqual(await send(migrateVersion, smokeTestRoot + cid), migrated)
   revokes = true
-  for (const route of [tryVersion, migrateVersion]) {
+  for (const route of [checkStores, migrateVersion]) {
     delegate = stranger
     for (const root of [cid, smokeTestRoot + other])
       await assert.rejects(send(route, root), /another name or purpose/)
@@ -116,7 +116,7 @@ function smokeTestRoutes() {
     { access: accessFor(() => [owner]), now: () => now },
     { countSignature() {} },
   )
-  const { tryVersion, tryPage, migrateVersion, checkStores } = publisherApi
+  const { tryPage, migrateVersion, checkStores } = publisherApi
   const visits = {
     access: accessFor(() => [owner]),
     now: () => now,
@@ -124,13 +124,12 @@ function smokeTestRoutes() {
     trafficDetails: { read: () => [] },
   }
   const routes = {
-    ...serve(tryVersion, check, async () => ({ tried: { status: 200 } })),
     ...serve(tryPage, check, async () => ({ status: 200 })),
     ...serve(migrateVersion, check, async () => ({ appliedMigrations: [], missingMigrations: [] })),
     ...serve(checkStores, check, async () => ({ renamedStores: [] })),
     ...createVisitsRoutes(visits as never, check),
   }
-  const rows = { tryVersion, tryPage, migrateVersion, checkStores, visits: smokeTestApi.visitsOfSite }
+  const rows = { tryPage, migrateVersion, checkStores, visits: smokeTestApi.visitsOfSite }
   const params = { name: 'myapp', root: version }
   const body = JSON.stringify({ version: 'live', host: 'myapp.inxt', path: '/report' })
   return async (authorization: string, peer?: string): Promise<string[]> => {
@@ -147,13 +146,7 @@ function smokeTestRoutes() {
 test('the grant of a smoke test is useless to an edge that has received it', async () => {
   const openedBy = smokeTestRoutes()
   const grant = await grantOf(owner, smokeTestRoot + version, holder)
-  assert.deepEqual(await openedBy(grant, holder.key), [
-    'tryVersion',
-    'tryPage',
-    'migrateVersion',
-    'checkStores',
-    'visits',
-  ])
+  assert.deepEqual(await openedBy(grant, holder.key), ['tryPage', 'migrateVersion', 'checkStores', 'visits'])
   assert.deepEqual(await openedBy(grant, 'an edge'), [])
   assert.deepEqual(await openedBy(grant), [])
   for (const forged of [undefined, { ...holder, key: 'an edge' }])
@@ -165,11 +158,10 @@ test('the grant of a smoke test is useless to an edge that has received it', asy
   assert.deepEqual(await openedBy(elsewhere, holder.key), [])
 })
 
-test('a grant without a holder opens only the smoke test of release 0.5.0', async () => {
+test('a grant without a holder opens no smoke test', async () => {
   const openedBy = smokeTestRoutes()
   for (const peer of [undefined, holder.key]) {
-    assert.deepEqual(await openedBy(await grantOf(owner, smokeTestRoot + version), peer), ['tryVersion'])
-    for (const root of [version, statisticsRoot])
+    for (const root of [smokeTestRoot + version, version, statisticsRoot])
       assert.deepEqual(await openedBy(await grantOf(owner, root), peer), [])
   }
   assert.deepEqual(await openedBy(await grantOf(owner, statisticsRoot, holder), holder.key), ['visits'])

@@ -25,8 +25,8 @@ import { faultOfCaddy } from '../http/caddy-version.ts'
 type PathSetting = {
   [Name in SettingName]: (typeof settingDefinitions)[Name]['unit'] extends 'path' ? Name : never
 }[SettingName]
-/** The last two take keywords too. */
-export type FileSetting = PathSetting | 'redis.engine' | 'functions.storage'
+/** The last one takes keywords too. */
+export type FileSetting = PathSetting | 'redis.engine'
 
 export interface FileCheck {
   /** Throws a Fault if the file cannot be used. May return errors that affect only a part of it. */
@@ -82,7 +82,6 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
     },
   },
   'redis.engine': { check: reading(requireProgram), filesIn: ifPath },
-  'functions.storage': { check: reading(requireProgram), filesIn: ifPath },
   'redis.serversFile': { check: async file => (await readServersFile(file)).problems, isRequired: always },
   'hosting.kubeconfig': {
     async check(file) {

@@ -107,19 +107,14 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
 
 /** Whether a route acts on live data. The grant of an upload, which edges pass on, must not open such a route. */
 const isSmokeTest = ({ path }: UncheckedRequest['route']): boolean =>
-  [publisherApi.tryVersion, publisherApi.tryPage, publisherApi.migrateVersion, publisherApi.checkStores].some(
+  [publisherApi.tryPage, publisherApi.migrateVersion, publisherApi.checkStores].some(
     route => route.path === path,
   )
 
-/** Whoever has seen a grant without a holder can repeat it, so it opens only the routes that release 0.5.0 had. */
-const needsHolder = ({ path }: UncheckedRequest['route']): boolean =>
-  [
-    publisherApi.tryPage,
-    publisherApi.migrateVersion,
-    publisherApi.checkStores,
-    smokeTestApi.visitsOfSite,
-    ruleApi.fileKeys,
-  ].some(route => route.path === path)
+/** Whoever has seen a grant without a holder can repeat it. */
+const needsHolder = (route: UncheckedRequest['route']): boolean =>
+  isSmokeTest(route) ||
+  [smokeTestApi.visitsOfSite.path, ruleApi.fileKeys.path].some(path => path === route.path)
 
 const fixedRoots = {
   statistics: statisticsRoot,

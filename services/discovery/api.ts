@@ -113,7 +113,7 @@ export const tcpTunnelName = (host: string, port: number): string => `_${port}.$
 
 /** Type of the services that only their site reaches, as its origin `tunnel:NAME`. */
 export const originType = '_inxt-origin._tcp'
-/** No valid host begins with a hyphen, so not even an edge of 0.4.0 lets visitors into this tunnel. */
+/** No valid host begins with a hyphen, so no visitor gets into this tunnel. */
 export const originTunnelName = (host: string): string => `-origin.${host}`
 
 export type ServiceEntry = Infer<typeof serviceEntry>

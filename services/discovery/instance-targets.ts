@@ -101,7 +101,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
   }
 }
 
-/** Asks the edge of a tunnel about one machine. An edge of 0.6.0 ignores the query, and answers for all. */
+/** Asks the edge of a tunnel about one machine. */
 function tunnelAccess(
   { publisher, port }: Instance,
   carrier: Peer | undefined,

@@ -1,7 +1,7 @@
 // A removal takes a registration of another machine out of the catalogue, for example that of a lost one.
 //
 // Only the key of a record can withdraw it. So a removal is a registration of its own, of a reserved type, which names
-// the other one. It is in maintenance, so that edges of release 0.2.0 pass it on without answering with it.
+// the other one.
 
 import { createHash } from 'node:crypto'
 import type { Registration, RegistrationKey } from '../../overlay/records/dns-sd-registration.ts'

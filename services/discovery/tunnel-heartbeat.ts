@@ -4,7 +4,7 @@
 import type { Duplex } from 'node:stream'
 import type { Clock } from '../../base/io/clock.ts'
 
-/** ALPN name of that connection. An edge of 0.6.0 does not select it, and uses the connection for requests. */
+/** ALPN name of that connection. */
 export const heartbeatProtocol = 'inxt-heartbeat'
 /** Each heartbeat is one byte. It says whether the machine can connect to the public port of its TCP service. */
 export const beats = { alive: 0, portBlocked: 1, portUnchecked: 2 }

@@ -9,7 +9,7 @@ import { exchangeHeartbeats } from './tunnel-heartbeat.ts'
 
 type Machine = Pick<Instance, 'check' | 'publisher' | 'weight'>
 
-/** The connections since the start of a heartbeat, used or not. Commands of 0.6.0 have no heartbeat. */
+/** The connections since the start of a heartbeat, used or not. */
 interface Session<Connection> {
   readonly connections: Set<Connection>
   lastBeat?: number | undefined
@@ -45,7 +45,13 @@ export class TunnelMachines<Connection extends Duplex> {
 
   add(machine: Machine, connection: Connection): void {
     const pool = poolOf(machine)
-    this.#join(pool, this.#sessions.get(pool) ?? { connections: new Set() }, connection)
+    const session = this.#sessions.get(pool)
+    if (session === undefined) return void connection.destroy()
+    session.connections.add(connection)
+    connection.once('close', () => {
+      this.#waiting.remove(pool, connection)
+      session.connections.delete(connection)
+    })
     connection.once('end', () => this.#waiting.remove(pool, connection) && connection.destroy())
     this.#waiting.add(pool, connection)
   }
@@ -59,19 +65,9 @@ export class TunnelMachines<Connection extends Duplex> {
     })
     heartbeat.once('close', () => {
       for (const one of session.connections) if (this.#waiting.remove(pool, one) || !keepsUsed) one.destroy()
-      session.connections.clear()
+      if (this.#sessions.get(pool) === session) this.#sessions.delete(pool)
     })
-    this.#join(pool, session, heartbeat)
-    exchangeHeartbeats(heartbeat, this.#after)
-  }
-
-  #join(pool: string, session: Session<Connection>, connection: Connection): void {
     this.#sessions.set(pool, session)
-    session.connections.add(connection)
-    connection.once('close', () => {
-      this.#waiting.remove(pool, connection)
-      session.connections.delete(connection)
-      if (this.#sessions.get(pool)?.connections.size === 0) this.#sessions.delete(pool)
-    })
+    exchangeHeartbeats(heartbeat, this.#after)
   }
 }

@@ -110,7 +110,7 @@ export function cacheBinding(
   }
 }
 
-/** Ignores the entries of release 0.4.0, which lack `createdAt`: they may be personal, or belong to another cache. */
+/** Discards an entry without `createdAt`, which a replica may still hand over: it may be personal. */
 function responseIn(found: KeyValue | undefined): CachedResponse | undefined {
   if (found?.metadata === undefined) return undefined
   const head = JSON.parse(found.metadata) as Omit<CachedResponse, 'body'>

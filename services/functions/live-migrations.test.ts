@@ -146,19 +146,6 @@ test('a deployment repeats an undone migration only if its SQL was corrected', a
   assert.equal(await shop.orderCount(), 2)
 })
 
-test('the leader refuses an undone migration to an earlier command, except to `inxt db migrate`', async () => {
-  const shop = await Shop.withOneOrder()
-  await shop.deploy('bad')
-  await shop.undo()
-  const migrate = (rule: 'if-continued' | 'always') =>
-    runOperation(access, shop.name, 'migrate', { ...shop.optionsOf('bad').migrations!, rule })
-  await assert.rejects(migrate('if-continued'), /has undone the migrations 2\.sql/)
-  assert.equal(await shop.orderCount(), 1)
-  await migrate('always')
-  assert.equal(await shop.orderCount(), 0)
-  assert.deepEqual((await migrate('if-continued')).pending, [])
-})
-
 test('a database that was deleted after a restore gets all migrations', async () => {
   const shop = await Shop.withOneOrder()
   await shop.deploy('bad')

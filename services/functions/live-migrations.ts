@@ -1,7 +1,7 @@
 // Decides when an edge migrates a live database without a request from a publisher (decision 0083).
 //
-// A command applies migrations before the name changes. Some deployments cannot: `inxt name set --content`, a printed
-// transaction, and commands up to release 0.5.0 with --skip-trial. Edges finish those, once.
+// A command applies migrations before the name changes. Some deployments cannot: `inxt name set --content`, and a
+// printed transaction. Edges finish those, once.
 
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { FunctionVersion } from '../../edge/dependencies.ts'

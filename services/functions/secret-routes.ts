@@ -20,7 +20,6 @@ export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
       secrets: await secrets.list(params.name),
     })),
     ...serve(publisherApi.setSecret, secretSigners(host), async ({ params, caller: { json } }) => {
-      // Commands of release 0.3.0 ask for no copies.
       const wanted = v.is(withCopies, json) ? json.copies : 1
       await secrets.set(params.name, json, Math.min(wanted, replicasMax, possibleReplicas(host, params.name)))
       return {}

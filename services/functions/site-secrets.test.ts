@@ -47,8 +47,7 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
     live: [...names],
     silent: [] as string[],
     unwelcome: '',
-    /** Edges of release 0.8.0. */
-    earlier: [] as string[],
+    refusing: [] as string[],
     /** Edge that does not know yet that the signer of removals has the right. */
     lagging: '',
     asked: [] as Question['kind'][],
@@ -62,7 +61,7 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
   const askForChanges = async (peer: string, { kind }: Question) => {
     state.asked.push(kind)
     if (state.silent.includes(peer)) throw new Fault('net/unreachable', peer)
-    if (state.earlier.includes(peer))
+    if (state.refusing.includes(peer))
       throw new Fault('net/unreachable', peer, { cause: new Fault('bytes/malformed', kind) })
     return { counters: [...stores.get(peer)!.watch.counters] }
   }
@@ -314,13 +313,13 @@ test('idle traffic is one request to each replica, however many sites there are'
   const { state, idle, b } = await quietNetwork(['a', 'b', 'c'])
   const labels = Array.from({ length: 200 }, (_, i) => `site${i}`)
   for (const label of labels) await b.secrets.of(label)
-  for (const mode of ['none', 'silent', 'earlier'] as const) {
+  for (const mode of ['none', 'silent', 'refusing'] as const) {
     Object.assign(state, { silent: [], [mode]: ['a'] })
     await idle(b, 10_000)
     state.asked = []
     await idle(b, 10 * pollMs)
     assert.deepEqual(state.asked, Array(20).fill('changes'), mode)
-    if (mode !== 'earlier') for (const label of labels) assert.deepEqual(atOnce(b.secrets, label), {})
+    if (mode !== 'refusing') for (const label of labels) assert.deepEqual(atOnce(b.secrets, label), {})
   }
 })
 
@@ -339,16 +338,16 @@ test('a dead replica delays no request, and an edge that was cut off learns what
   assert.doesNotMatch(Buffer.from((await b.store.get(site, 'all'))!.value!).toString(), /"old"/)
 })
 
-test('secrets are read as before if a replica has release 0.8.0, or if polling has stopped', async () => {
-  for (const earlier of [['a'], []]) {
+test('secrets are read as before if a replica refuses the poll, or if polling has stopped', async () => {
+  for (const refusing of [['a'], []]) {
     const { state, idle, a, b } = await quietNetwork(['a', 'b'])
     await idle(b, 20_000)
     assert.deepEqual(atOnce(b.secrets), { KEY: 'old' })
-    state.earlier = earlier
+    state.refusing = refusing
     state.silent = ['b']
     await a.secrets.set('mysite', signed(null, state.now))
     state.silent = []
-    if (earlier.length > 0) await idle(b, 10_000)
+    if (refusing.length > 0) await idle(b, 10_000)
     else state.now += 10_000
     assert.deepEqual((await b.secrets.of('mysite')).values, {})
   }

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Fault } from '../../base/fault.ts'
 import { type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
-import { noBody } from '../../edge/semantics/body.ts'
 import { emptyResponse, hasField, type IngressResponse } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { publisherApi } from '../publish/api/publisher.ts'
@@ -10,29 +8,6 @@ import { ann, TestNetwork } from '../testing-host.ts'
 import { smokeTestRoute } from './smoke-test-route.ts'
 
 const files = { read: async () => new Map([['_smoke-test', Buffer.from('/cron\n')]]) }
-
-test('a version whose code key cannot be read fails beside a working one, and is untested otherwise', async () => {
-  const network = new TestNetwork()
-  network.owners.set('shop', ann)
-  const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
-  const host = Object.assign(network.start(1), { publishers })
-  Object.assign(host.sites, { rootOf: () => 'live' })
-  let liveStatus = 200
-  const cause = 'this edge cannot read the key of the code of shop'
-  const wait = () => Promise.reject(new Fault('function/limited', cause))
-  const routes = smokeTestRoute(host, {
-    files,
-    functions: { programOf: wait, find: async () => undefined, request: wait },
-    targetOf: () => assert.fail('no migration may run'),
-    pipeline: () => async () => ({ status: liveStatus, fields: [], body: noBody, sizeBytes: 0 }),
-    rereadSecrets: async () => {},
-  })
-  const params = { root: 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354' }
-  const attempt = () => callRoute(routes, publisherApi.tryVersion, { params })
-  assert.deepEqual(await attempt(), { tried: { status: 503, cause }, live: { status: 200 } })
-  liveStatus = 500
-  await assert.rejects(attempt(), { code: 'function/limited' })
-})
 
 /** Returns a function that tests a path, and the requests that have reached the site. */
 function trying(
@@ -102,28 +77,4 @@ test('a redirect leads only to a named path and stays hidden, and a loop or a cu
   assert.deepEqual(requests, ['/ 192.0.0.8', '/cron 192.0.0.8'])
   assert.deepEqual(await attempt('/loop'), { status: 508, cause: 'it redirects in a loop' })
   assert.partialDeepStrictEqual(await attempt('/cut'), { status: 502 })
-})
-
-test('the smoke test of release 0.5.0 reveals neither a redirect nor the error of an origin', async () => {
-  const network = new TestNetwork()
-  network.owners.set('shop', ann)
-  const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
-  const host = Object.assign(network.start(1), { publishers })
-  Object.assign(host.sites, { rootOf: () => 'live' })
-  const routes = smokeTestRoute(host, {
-    files,
-    functions: { programOf: async () => undefined, find: async () => undefined } as never,
-    targetOf: () => ({}) as never,
-    pipeline: () => async request => ({
-      status: request.filesOf?.root === 'live' ? 302 : 502,
-      fields: [['Location', '/report']],
-      failure: 'the origin refuses connections',
-      body: noBody,
-      sizeBytes: 0,
-    }),
-    rereadSecrets: async () => {},
-  })
-  const params = { root: 'bafybeiczsscdsbs7ffqz55asqdf3smv6klcw3gofszvwlyarci47bgf354' }
-  const answer = await callRoute(routes, publisherApi.tryVersion, { params })
-  assert.deepEqual(answer, { tried: { status: 502 }, live: { status: 302 } })
 })

@@ -135,11 +135,6 @@ export function smokeTestRoute(
     }
   }
 
-  /** Tells no more than release 0.5.0 did, because the grant may lack a holder: no origin's error. */
-  function tryStartPage(label: string, root: string): Promise<TriedPage> {
-    return pageOf({ label, root }, startPageOf(label)).then(({ status }) => ({ status }), outcomeOfFault)
-  }
-
   function programOf(label: string, root: string) {
     return functions.programOf({ label, root }).catch(error => {
       // If the code does not load, the request for the start page reports that.
@@ -251,36 +246,5 @@ export function smokeTestRoute(
     return { renamedStores: await findRenamedStores(grant.name, formatCid(parseCid(params.root))) }
   })
 
-  const tryVersion = serve(
-    publisherApi.tryVersion,
-    host.publishers,
-    async ({ caller: { grant }, params }) => {
-      const label = grant.name
-      requireAdmitted(host, label)
-      const root = formatCid(parseCid(params.root))
-      const liveRoot = sites.rootOf(label)
-      await rereadSecrets(label)
-      // The live version is first, because the other one may use up the CPU time of the site.
-      const live = liveRoot === undefined ? undefined : await tryStartPage(label, liveRoot)
-      const migrated = await migrate(label, root).catch(error => {
-        // After an error, the command goes live untested and says so. That must not replace a working version.
-        if (!isFault(error, 'function/limited') || live === undefined || live.status >= 500) throw error
-        return { cause: error.message }
-      })
-      if ('cause' in migrated) return { tried: { status: 503, ...migrated }, live }
-      const { appliedMigrations, missingMigrations } = migrated
-      const facts = { ...(live && { live }), ...(appliedMigrations.length > 0 && { appliedMigrations }) }
-      // Commands of release 0.4.0 read only the status.
-      if (missingMigrations.length > 0)
-        return {
-          tried: { status: 503, cause: missingMigrations[0]!.cause },
-          ...facts,
-          missingMigrations,
-        }
-      const tried = await tryStartPage(label, root)
-      logFailure(label, root, '/', tried)
-      return { tried, ...facts }
-    },
-  )
-  return { ...stores, ...migration, ...pages, ...tryVersion }
+  return { ...stores, ...migration, ...pages }
 }

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { defineRoutes, numberParameter, type ResponseOf } from '../../base/api/route.ts'
-import { about, hex, type Infer, knownWord, nonNegative, recordOf, wholeNumber } from '../../base/schema.ts'
+import { about, hex, type Infer, knownWord, nonNegative, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { measuredMachine } from '../../overlay/offers/measured-machine.ts'
 
@@ -21,7 +21,7 @@ const terms = about(
       ),
     }),
   ),
-  'What the machine grants to applications. Machines of release 0.3.0 do not say.',
+  'What the machine grants to applications.',
 )
 
 const machine = v.object({
@@ -47,10 +47,8 @@ const machine = v.object({
 
 const volumeSnapshot = v.object({
   at: about(v.number(), 'The copy contains everything that was written before this time.'),
-  hashes: about(
-    recordOf(v.string(), v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))),
-    'Empty. Machines listed archives of volumes here for edges of release 0.2.0.',
-  ),
+  // Release 0.9.0 demands this field.
+  hashes: about(v.optional(v.object({})), 'Always empty.'),
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })
 
@@ -202,13 +200,6 @@ export const hostingApi = defineRoutes({
     summary: 'Returns the state of an application on this machine.',
     caller: 'anybody',
     response: instance,
-  },
-  volume: {
-    method: 'GET',
-    path: '/inxt/apps/<name>/volumes/<hash>',
-    summary: 'Returns an encrypted archive that `snapshot.hashes` lists. Machines no longer make any.',
-    caller: 'anybody',
-    response: 'application/octet-stream',
   },
   command: {
     method: 'POST',

@@ -16,13 +16,13 @@ export interface Application {
   readonly count: number
   /** Maximum number of machines under high load. Defaults to `count`. */
   readonly countMax?: number
-  /** Countries allowed for machines that join later. An empty list allows all. Release 0.3.0 wrote none. */
+  /** Countries allowed for machines that join later. An empty list allows all. */
   readonly countries?: readonly string[]
   /** Port that serves requests. `health` is a path; without one, an open port counts as healthy. */
   readonly entrance: { readonly port: number; readonly health: string }
   /** Ingresses for rules such as `app:admin.shop`. */
   readonly furtherEntrances?: readonly FurtherIngress[]
-  /** Whether it was deployed with access rules. Edges of release 0.4.0 then refuse the sites of other owners. */
+  /** Whether it was deployed with access rules. */
   readonly isGuarded?: boolean
   /** Sites and applications of the same owner or team that may bypass its access rules (callers.ts). */
   readonly callers?: readonly string[] | undefined
@@ -34,11 +34,11 @@ export interface Application {
   readonly waitForCopy?: WaitForCopy
   /** Whether single services may start beside their old versions (overlapping-services.ts). */
   readonly overlaps?: boolean
-  /** Holds the key of the archives of volumes (earlier-releases/), encrypted for each machine, by peer id. */
+  /** Opens the archives that podman-volumes.ts converts. No new version has it. */
   readonly volumeKeys?: Readonly<Record<string, string>>
   /** If set, the volumes are claims in a cluster, which is the only machine (engine-choice.ts). */
   readonly volumeEngine?: 'kubernetes'
-  /** Holds the key of the private part (sealed-services.ts) in the same form. */
+  /** Holds the key of the private part (sealed-services.ts), encrypted for each machine, by peer id. */
   readonly serviceKeys?: Readonly<Record<string, string>>
 }
 
@@ -92,8 +92,8 @@ export const servicesMax = 32
 export const volumesMax = 32
 export const furtherIngressesMax = 8
 export const callersMax = 100
-/** Limit of release 0.3.0 on services, and on volumes. */
-const earlierPartsMax = 8
+/** More services or volumes need version 3. */
+const simplePartsMax = 8
 const textsMax = 100
 const variablesMax = 500
 const mib = 1024 * 1024
@@ -215,16 +215,13 @@ function isList(value: readonly string[], countMax: number): boolean {
   return Array.isArray(value) && value.length <= countMax && value.every(isText)
 }
 
-/**
- * Returns the lowest version that describes an application. Edges refuse a version that they do not know: those of
- * release 0.2.0 would lose volumes (2), and those of 0.3.0 would ignore the rest (3).
- */
+/** Returns the lowest version that describes an application. Published files are hashed, so this rule is fixed. */
 export function versionOf(
   application: Pick<Application, 'services' | 'furtherEntrances' | 'isGuarded'>,
 ): Application['version'] {
   const { services, furtherEntrances = [], isGuarded } = application
   const volumes = volumesOf(application).length
-  if (furtherEntrances.length > 0 || isGuarded || Math.max(services.length, volumes) > earlierPartsMax)
+  if (furtherEntrances.length > 0 || isGuarded || Math.max(services.length, volumes) > simplePartsMax)
     return 3
   return volumes > 0 ? 2 : 1
 }
@@ -238,7 +235,6 @@ export function volumesOf({
   return [...new Set(services.flatMap(({ volumes = [] }) => volumes.map(({ name }) => name)))]
 }
 
-/** Returns the purpose with which the key of the copies is sealed. */
 export function volumePurpose(name: string): string {
   return `volumes of ${name}`
 }

@@ -1,6 +1,5 @@
 // The public HTTP interface of applications: their state on each machine.
 
-import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Peers } from '../host.ts'
@@ -24,11 +23,5 @@ export function applicationRoute(peers: Peers, find: FindApplication, states: In
 }
 
 export function appRoutes(answer: (name: string) => AppResponse): Routes {
-  return {
-    // Machines made such archives only while an edge of release 0.2.0 shared the application.
-    ...serve(hostingApi.volume, () => {
-      throw new Fault('content/missing', 'this machine has no such copy of a volume')
-    }),
-    ...serve(hostingApi.instance, ({ params }) => answer(params.name)),
-  }
+  return serve(hostingApi.instance, ({ params }) => answer(params.name))
 }

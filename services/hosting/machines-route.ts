@@ -18,7 +18,7 @@ type MachineHost = Pick<Host, 'peers' | 'sites' | 'clock'>
 type Measured = (peer: string) => Promise<MeasuredMachine | undefined>
 type EngineOf = (peer: string) => Promise<Pick<Machine, 'engine' | 'terms'>>
 
-/** Machines of a response, unless the query has a limit. Edges of commit 0013560 had this limit too. */
+/** Machines of a response, unless the query has a limit. */
 const machinesMax = 10_000
 const answerMs = 1000
 const answersMax = 10
@@ -26,7 +26,7 @@ const answersMax = 10
 const requests = { perS: 5, burst: 50, clientsMax: 8192 }
 /** Measurements are read for this many of the nearest machines. */
 const measuredMax = 24
-/** Limit on machines asked for their engine. Offers omit it, because released edges reject unknown fields. */
+/** Limit on machines asked for their engine. Offers omit it. */
 const enginesMax = 100
 /** The distance to a site is measured from this many of the edges that store it. */
 const nearMax = 3

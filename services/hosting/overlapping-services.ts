@@ -3,7 +3,7 @@
 import { type Application, needsOf, volumesOf } from './application.ts'
 import type { FullService } from './sealed-services.ts'
 
-/** An application of 0.6.0 may rely on its services never running twice, so only new ones overlap by default. */
+/** An application may rely on its services never running twice, so it keeps its choice until the file changes it. */
 export function overlapsAfter(before: Pick<Application, 'overlaps'> | undefined, wanted?: boolean): boolean {
   return wanted ?? (before === undefined || before.overlaps === true)
 }

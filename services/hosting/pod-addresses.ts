@@ -2,27 +2,18 @@
 
 export const slotMax = 97
 
-/** A pod keeps its addresses until it ends. */
-export interface Addressed {
-  /** Absent or false for a deployment that has run under release 0.4.0. */
-  readonly hasPrivateSubnet?: boolean
-}
+/** Programs trust proxies in private ranges. Real networks avoid this one, which is part of Docker's default bridge. */
+const prefix = '172.17.255.'
 
-export type PodAddresses = ReturnType<typeof podAddresses>
-
-export function podAddresses({ hasPrivateSubnet }: Addressed) {
-  // Programs trust proxies in private ranges. Real networks avoid this one, which is part of Docker's default bridge.
-  const prefix = hasPrivateSubnet ? '172.17.255.' : '192.0.2.'
-  return {
-    subnet: `${prefix}0/24`,
-    bridge: `${prefix}1`,
-    /** A service keeps its slot while its pod exists, also when other services come and go. */
-    service: (slot: number) => `${prefix}${slot + 2}`,
-    /** Returns the address of a container that starts beside its predecessor. Each service has two of these. */
-    spare: (index: number) => `${prefix}${254 - index}`,
-    /** Returns the address of a link to something outside the application (io/links.ts). */
-    link: (index: number) => `${prefix}${index + 100}`,
-  }
+export const podAddresses = {
+  subnet: `${prefix}0/24`,
+  bridge: `${prefix}1`,
+  /** A service keeps its slot while its pod exists, also when other services come and go. */
+  service: (slot: number) => `${prefix}${slot + 2}`,
+  /** Returns the address of a container that starts beside its predecessor. Each service has two of these. */
+  spare: (index: number) => `${prefix}${254 - index}`,
+  /** Returns the address of a link to something outside the application (io/links.ts). */
+  link: (index: number) => `${prefix}${index + 100}`,
 }
 
 /** Source of an application's connections to the edge of its own machine, which must not take it for the operator. */

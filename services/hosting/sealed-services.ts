@@ -131,7 +131,10 @@ export function formatSealedServices(sealed: SealedServices): string {
   return JSON.stringify({ version: 2, ...sealed })
 }
 
-/** The public part decides about resources and volumes, because machines were chosen by it. Fault bytes/malformed. */
+/**
+ * The public part decides about resources and volumes, because machines were chosen by it. Published files are hashed,
+ * so the forms of all releases are read. Fault bytes/malformed.
+ */
 export function parseSealedServices(
   text: string,
   application: Pick<Application, 'services'>,
@@ -170,7 +173,7 @@ export function parseSealedServices(
   }
 }
 
-/** Applications that release 0.2.0 deployed have no sealed part. */
+/** Versions that release 0.2.0 published are hashed, and have no sealed part. */
 export function withDefaults(service: Service): FullService {
   return {
     ...service,

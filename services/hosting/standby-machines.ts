@@ -8,7 +8,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { Host } from '../host.ts'
-import { type Application, sparesMax, volumePurpose, volumesOf } from './application.ts'
+import { type Application, sparesMax, volumesOf } from './application.ts'
 import type { FindApplication } from './applications.ts'
 import type { Deployment } from './deployment.ts'
 import { describeMachine } from './engine-choice.ts'
@@ -21,6 +21,7 @@ const standby = v.object({
   peer: word,
   at: wholeNumber,
   serviceKey: v.optional(word),
+  /** No edge adds one, but the signatures of stored statements cover it. */
   volumeKey: v.optional(word),
   by: word,
   signature: word,
@@ -70,7 +71,7 @@ export async function openStandbyMachines(
     const all = statements.of(name)
     if (found === undefined || all.length === 0) return found
     const { application } = found
-    const { machines, serviceKeys, volumeKeys } = application
+    const { machines, serviceKeys } = application
     const ofBuild = all.filter(({ build, peer }) => build === application.build && !machines.includes(peer))
     // A listed machine gets the volumes, so no edge may add itself.
     const listed = new Set(machines)
@@ -80,8 +81,9 @@ export async function openStandbyMachines(
       .sort(byDate)
       .filter(({ peer }, i, sorted) => sorted.findIndex(one => one.peer === peer) === i)
       .slice(0, roomOf(application))
-    const keys = (field: 'serviceKey' | 'volumeKey') =>
-      Object.fromEntries(added.flatMap(one => (one[field] === undefined ? [] : [[one.peer, one[field]]])))
+    const keys = Object.fromEntries(
+      added.flatMap(one => (one.serviceKey ? [[one.peer, one.serviceKey]] : [])),
+    )
     const standbys = added.map(({ peer }) => peer)
     return {
       ...found,
@@ -89,24 +91,24 @@ export async function openStandbyMachines(
       application: {
         ...application,
         machines: [...machines, ...standbys],
-        ...(serviceKeys && { serviceKeys: { ...serviceKeys, ...keys('serviceKey') } }),
-        ...(volumeKeys && { volumeKeys: { ...volumeKeys, ...keys('volumeKey') } }),
+        ...(serviceKeys && { serviceKeys: { ...serviceKeys, ...keys } }),
       },
     }
   }
   /** Fault bytes/malformed. */
-  const passOn = (keys: Application['serviceKeys'], to: string, purpose: string): string | undefined => {
+  const passOn = ({ name, application }: Deployment, to: string): string | undefined => {
+    const [keys, purpose] = [application.serviceKeys, sealingPurpose(name)]
     if (keys === undefined) return undefined
     const key = peers.open(Buffer.from(keys[peers.self] ?? '', 'base64url'), purpose)
     return Buffer.from(peers.seal(to, key, purpose)).toString('base64url')
   }
-  const add = async ({ name, application }: Deployment, peer: string): Promise<void> => {
+  const add = async (deployment: Deployment, peer: string): Promise<void> => {
+    const { name, application } = deployment
     const terms = {
       build: application.build,
       peer,
       at: Math.floor(host.date()),
-      serviceKey: passOn(application.serviceKeys, peer, sealingPurpose(name)),
-      volumeKey: passOn(application.volumeKeys, peer, volumePurpose(name)),
+      serviceKey: passOn(deployment, peer),
     }
     const signature = Buffer.from(peers.sign(bytesOf(name, terms))).toString('base64url')
     const statement = { ...terms, by: peers.self, signature }
@@ -130,7 +132,7 @@ export async function openStandbyMachines(
 /** Returns the edges that the application lacks, and that are of the same kind as this one. */
 async function fittingMachines(host: Host, { name, application }: Deployment, states: InstanceStates) {
   const { peers, sites } = host
-  // Release 0.3.0 did not publish the owner's countries, so its applications stay in those that it chose.
+  // Versions that release 0.3.0 published are hashed, and lack the owner's countries. They stay in those that it chose.
   const countries = application.countries ?? application.machines.map(peers.countryOf)
   const candidates = sites
     .trustedEdgesOf(name)

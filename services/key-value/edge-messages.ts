@@ -5,7 +5,7 @@ import { parseJson, wholeNumber } from '../../base/schema.ts'
 import type { KeyRange, ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
 export type Question = {
-  /** Owner of the name as the requesting edge sees it. Earlier releases send none. */
+  /** Owner of the name as the requesting edge sees it. */
   readonly owner?: string | undefined
 } & (
   | { readonly kind: 'get'; readonly site: string; readonly key: string }
@@ -23,7 +23,7 @@ export interface Answer {
   /** After a failed swap, the value that is stored instead. */
   readonly value?: StoredValue | undefined
   readonly isSwapped?: boolean
-  /** After a put, the highest version that was kept instead. Release 0.3.0 sends none. */
+  /** After a put, the highest version that was kept instead. */
   readonly kept?: number | undefined
   readonly keys?: readonly ListedKey[]
   readonly counters?: readonly number[] | undefined

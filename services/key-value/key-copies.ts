@@ -158,7 +158,7 @@ export class KeyCopies {
   }
 }
 
-/** An expiry is no write. A leader of release 0.8.0 does not state it, so its values may expire at any time. */
+/** An expiry is no write. An operator's own server may not state it, so its values may expire at any time. */
 function expiryOf(found: Found): number {
   return found === undefined || found.expiresAt === neverExpires ? Infinity : (found.expiresAt ?? 0)
 }

@@ -75,6 +75,6 @@ test('an empty small server stores no value that it could not read when it is fu
   await put(16 * mib, 768)
 })
 
-test('a small server with the limits of an earlier release still stores a large value', async () => {
+test('a small server with the limits of a large one stores a large value', async () => {
   await serverWith(400, 0, 512, 64).run('site', { kind: 'put', key: 'a', value })
 })

@@ -12,8 +12,6 @@ import type { KeyRequest, KeyResult, StoreRequest } from './leader/store-message
 type Run = (space: string, request: KeyRequest) => Promise<KeyResult>
 
 export const smallValueBytesMax = 1024 * 1024
-/** Edges up to release 0.4.0 name no limit in a read, and accept this much. */
-const earlierReadBytesMax = 8 * 1024 * 1024
 /** Copies of a value on its way: the message, the engine's reply, and the log. */
 const copies = 3
 /** A function makes three copies: the received parts, their text, and its response. The edge's own then goes. */
@@ -28,13 +26,12 @@ export const isLargeRequest = (request: StoreRequest): boolean =>
   (request.kind === 'get' && (request.bytesMax ?? 0) > smallValueBytesMax)
 
 export const readLimitOf = ({ bytesMax }: KeyRequest & { kind: 'get' }): number =>
-  Math.min(valueBytesMax, bytesMax ?? earlierReadBytesMax)
+  Math.min(valueBytesMax, bytesMax ?? valueBytesMax)
 
-/** Answers a read whose value exceeds `readLimitOf`. Fault store/full, which no release takes for a missing key. */
-export function sizeOnly(request: KeyRequest & { kind: 'get' }, bytes: number): KeyResult {
-  if (request.bytesMax !== undefined && bytes <= valueBytesMax) return { largeBytes: bytes }
-  const bytesMax = request.bytesMax === undefined ? earlierReadBytesMax : valueBytesMax
-  throw new Fault('store/full', `the value has ${bytes} bytes, and this edge reads at most ${bytesMax}`)
+/** Answers a read whose value exceeds `readLimitOf`. Fault store/full if no read can take it. */
+export function sizeOnly(bytes: number): KeyResult {
+  if (bytes <= valueBytesMax) return { largeBytes: bytes }
+  throw new Fault('store/full', `the value has ${bytes} bytes, and this edge reads at most ${valueBytesMax}`)
 }
 
 function tooLargeToRead(): Fault {
@@ -48,7 +45,7 @@ function tooLargeToRead(): Fault {
 /** Adds Fault function/limited while memory is short, and store/full for a value that is too large for the server. */
 export function withLargeValues(run: Run, host: Pick<Host, 'memory' | 'clock' | 'settings'>): Run {
   const { memory, clock, settings } = host
-  // An edge of an earlier release keeps the general limit of a store, and with it the values that it has accepted.
+  // An operator who gives stores the limit of a large server also wants its values.
   const isSmallServer = (): boolean =>
     memory.totalBytes < smallServer.memoryBytes &&
     settings['functions.storeBytesMax'] < settingDefinitions['functions.storeBytesMax'].default

@@ -1,5 +1,6 @@
 // What edges store on behalf of sites, such as secrets and cached responses, where availability counts more than order.
-// A site's own keys are here only if release 0.2.0 stored them, until its store takes them over.
+// A site's own keys are here only if release 0.2.0 stored them, until its store takes them over. No edge can convert
+// them alone, because the newest version of a key may be at any replica.
 //
 // Every site has a few replicas, chosen by rendezvous hashing. A value is written to all of them and read from the
 // nearest that answers, so a dead edge costs one deadline once, and no value. The highest version of a key wins,

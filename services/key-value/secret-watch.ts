@@ -87,7 +87,7 @@ export class SecretWatch {
       this.#reports.set(edge, { counters, askedAt, failures: 0 })
     } catch (error) {
       if (!isFault(error)) throw error
-      // Release 0.8.0 refuses the request. Such an edge is not silent, so its secrets must be read.
+      // An edge that refuses the request is not silent, so its secrets must be read.
       if (!isFault(error.cause ?? error, 'net/unreachable')) return void this.#reports.delete(edge)
       const last = this.#reports.get(edge) ?? { counters: undefined, askedAt: -Infinity, failures: 0 }
       const failures = last.failures + 1

@@ -79,7 +79,7 @@ test('a copy lasts until its key changes or expires, or cacheTtl ends, and other
     ['no member', set({ isMember: false }), nothing, 1000, 2],
     ['before the expiry', set({ expiresAt: 5000 }), nothing, 4999, 1],
     ['the expiry', set({ expiresAt: 5000 }), nothing, 5000, 2],
-    ['a leader of release 0.8.0', set({ expiresAt: undefined }), nothing, 1000, 2],
+    ['an unknown expiry', set({ expiresAt: undefined }), nothing, 1000, 2],
   ]
   for (const [name, before, after, now, wanted] of rows) {
     const follower = await openFollower()

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createCipheriv, hkdfSync } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,8 +15,9 @@ import { Redis } from 'ioredis'
 import { utf8 } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { settingsFrom } from '../../config/merge-settings.ts'
-import { importRedisFolder } from '../../services/key-value/earlier-releases/import-redis-folder.ts'
+import { importRedisFolder } from '../../migrations/redis-folder.ts'
+import { openIdentity } from '../../overlay/io/identity.ts'
+import { openDamagedFiles } from '../../services/backups/io/watch-damage.ts'
 import { openSqliteStore } from '../../services/key-value/io/sqlite-store.ts'
 import { openTestStores, type TestStore } from '../../services/key-value/io/testing-stores.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -178,7 +180,7 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     await assert.rejects(edge!.keysOf('blog').get('n'), /a sharded cluster/)
     assert.match(await sendAll(edge!, 'AUTH blog any\r\nGET n\r\n'), /CLUSTERDOWN .* a sharded cluster/)
 
-    const signature = new Uint8Array(64)
+    const signature = (await openIdentity(join(folder, 'identity.pem'))).sign(utf8('inxt stored values'))
     const secret = Buffer.from(hkdfSync('sha256', signature, '', 'inxt stored values', 32))
     const nonce = Buffer.alloc(12)
     const cipher = createCipheriv('aes-256-gcm', secret, nonce).setAAD(utf8('["value","shop","key",7,null]'))
@@ -186,20 +188,20 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     await direct.hset('v:shop\0key', { version: '7', expires: '', value: box })
     server.kill()
     await once(server, 'exit')
+    const old = { folder, log: silentLog, damage: await openDamagedFiles({ folder, log: silentLog }) }
+    await writeFile(join(folder, 'stores.sqlite'), '')
+    await importRedisFolder(old)
+    assert.ok(existsSync(values), 'a folder that a later release has ignored stays')
+    await rm(join(folder, 'stores.sqlite'))
+    for (const _ of ['first start', 'restart']) await importRedisFolder(old)
     const store = await openSqliteStore({
-      path: ':memory:',
+      path: join(folder, 'values.sqlite'),
       bytesMax: 1e7,
       siteBytesMax: 1e6,
       now: Date.now,
       onBroken() {},
     })
-    const host = {
-      settings: settingsFrom([{ source: 'test', values: { 'functions.storage': program } }]),
-      folder,
-      log: silentLog,
-      peers: { sign: () => signature },
-    }
-    for (const _ of ['first start', 'restart']) await importRedisFolder(host, store)
+    stack.defer(() => store.close())
     assert.equal(Buffer.from(store.get('shop', 'key')!.value!).toString(), 'kept')
   })
 })

@@ -195,7 +195,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     await using session = await openSession(broken, 'cafe')
     const authorization = await signGrant(session.account.wallet, 'cafe', root)
     await assert.rejects(
-      callEdge(shared.network.edges[0]!, publisherApi.tryVersion, { authorization, params: { root } }),
+      callEdge(shared.network.edges[0]!, publisherApi.migrateVersion, { authorization, params: { root } }),
       /another name or purpose/,
     )
     await succeed('secret import ../cafe/.dev.vars cafe')

@@ -461,7 +461,7 @@ describe('an unauthenticated client at a private network', () => {
       await callEdge(edge, publisherApi.blocks, { authorization, body: car })
       await assert.rejects(callEdge(edge, publisherApi.complete, { authorization }), /was not uploaded/)
       const trial = { params: { root }, authorization: await grant('shop', smokeTestRoot + root) }
-      await assert.rejects(callEdge(edge, publisherApi.tryVersion, trial), /not a version of your sites/)
+      await assert.rejects(callEdge(edge, publisherApi.migrateVersion, trial), /not a version of your sites/)
       const note = { at: Date.now(), isPreview: true, versions }
       const signature = await wallet.sign(noteText(channel.holder.network, 'shop', note))
       const keep = { params: { name: 'shop' }, body: { ...note, signature } }

@@ -36,6 +36,10 @@ export const removedNames: readonly string[] = [
   // Exports of the library
 
   // Routes and their fields, also fields that have become required
+  'route POST /inxt/uploads/trial/<root>',
+  'route GET /inxt/apps/<name>/volumes/<hash>',
+  'route GET /inxt/apps/<name> response.snapshot.hashes',
+  'route GET /v1/apps/<name> response.machines[].snapshot.hashes',
 
   // Fields in the JSON of commands
 ]

@@ -49,7 +49,7 @@ export const otherPaths = {
     /v1/machines /routing/v1/peers/<id> /inxt/partner/ready /inxt/partner/epochs`),
   'public, about a name or a hash that the caller knows': paths(`
     /inxt/dns /inxt/probe /inxt/why /inxt/receipts/<name> /inxt/following/<name> /inxt/domains/<domain>/delegation
-    /v1/apps/<name> /inxt/apps/<name> /inxt/apps/<name>/volumes/<hash> /v1/services/<domain>
+    /v1/apps/<name> /inxt/apps/<name> /v1/services/<domain>
     /v1/services/<domain>/<type> /inxt/holders/<cid> /routing/v1/providers/<cid>
     /inxt/partner/challenges/<host> /inxt/stores/<name>/check`),
   'only in open networks': paths(`

@@ -29,7 +29,7 @@ export async function findDisks(own: string, target = serviceFolder): Promise<st
       .filter(entry => entry.isDirectory() && !entry.name.startsWith('.'))
       .map(({ name }) => join(path, name))
   const disks = (await folders('volumes')).map(folder => join(folder, diskFile))
-  // Release 0.2.0 kept the data in volumes of Podman.
+  // The store may have volumes that podman-volumes.ts has not converted yet.
   const paths = [...disks.filter(path => existsSync(join(own, path))), ...(await folders('store/volumes'))]
   for (const path of paths) {
     const from = join(own, path)

@@ -111,7 +111,7 @@ function unescaped(text: string): Reading {
   if (known.length === 0) return { value: text }
   if (known.length === used.size && (used.has('"') || !used.has('\\'))) {
     const value = text.replace(/\\(.)/gs, (_, character) => escapes[character]!)
-    // Node.js and release 0.7.0 keep these two, as in "CORP\robert".
+    // Node.js keeps these two, as in "CORP\robert".
     if (!used.has('r') && !used.has('$')) return { value }
     return { value, doubt: `a backslash is read as an escape: to keep it, ${useSingleQuotes}` }
   }

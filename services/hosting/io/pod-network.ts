@@ -35,7 +35,7 @@ export function entrancesDuringUpdate(
   before: Forwarding['entrances'],
   spareOf: (service: string) => number | undefined,
 ): Forwarding['entrances'] {
-  const { service, spare } = podAddresses(version)
+  const { service, spare } = podAddresses
   const doubled = version.services.filter(({ name }) => spareOf(name) !== undefined)
   const spares = new Map(doubled.map(({ name, slot }) => [service(slot), spare(spareOf(name)!)]))
   const kept = before.filter(({ addresses }) => spares.has(addresses[0]!))
@@ -48,13 +48,13 @@ export function entrancesDuringUpdate(
 
 export function planNetwork(version: PodVersion, options: NetworkOptions): NetworkPlan {
   const { deployment, services } = version
-  const addresses = podAddresses(version)
   const { internet, bytesPerSMax } = options
   const { entrance, furtherEntrances = [] } = deployment.application
   const isShared = sharesLoopback(deployment)
-  const addressOf = ({ slot }: { slot: number }): string => (isShared ? '127.0.0.1' : addresses.service(slot))
+  const addressOf = ({ slot }: { slot: number }): string =>
+    isShared ? '127.0.0.1' : podAddresses.service(slot)
   // On a shared loopback interface, the links would take the ports of the application's own servers.
-  const links = isShared ? [] : linksOf(deployment.name, services, options.links, addresses.link)
+  const links = isShared ? [] : linksOf(deployment.name, services, options.links, podAddresses.link)
   const hosts = [
     ...services.map(one => ({
       address: addressOf(one),
@@ -62,11 +62,11 @@ export function planNetwork(version: PodVersion, options: NetworkOptions): Netwo
     })),
     ...links.map(({ address, names }) => ({ address, names })),
   ]
-  const proxyAddress = isShared ? '127.0.0.1' : addresses.bridge
+  const proxyAddress = isShared ? '127.0.0.1' : podAddresses.bridge
   const report = (text: string): void => options.onLine('inxt', 'warn', text)
   const ways: WayOut[] = isShared
     ? []
-    : [...outgoingWays(options.outgoing, addresses.bridge, hosts, report), ...links]
+    : [...outgoingWays(options.outgoing, podAddresses.bridge, hosts, report), ...links]
   if (internet !== undefined)
     ways.push({ address: proxyAddress, port: proxyPort, accept: serveInternet(internet) })
   const entrances = [

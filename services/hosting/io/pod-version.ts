@@ -6,7 +6,6 @@
 import { createHash } from 'node:crypto'
 import { limitsOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
-import type { Addressed } from '../pod-addresses.ts'
 import { type Container, type ContainerDefinition, waitMsMax } from '../privileged/container-operations.ts'
 import type { FullService } from '../sealed-services.ts'
 
@@ -16,14 +15,14 @@ export interface PodService extends FullService {
   readonly slot: number
 }
 
-export interface PodVersion extends Addressed {
+export interface PodVersion {
   readonly deployment: Deployment
   readonly services: readonly PodService[]
   /** Holds the ID of each copy, by its entry in the archive. */
   readonly copyIds: Readonly<Record<number, string>>
 }
 
-/** Applications of release 0.2.0 have no sealed part, and may expect each other at `localhost`. */
+/** Versions that release 0.2.0 published are hashed. They have no sealed part, and expect services at `localhost`. */
 export function sharesLoopback({ application }: Deployment): boolean {
   return application.serviceKeys === undefined
 }
@@ -64,21 +63,20 @@ export function containersOf(
   return new Map(services.map(service => [service.name, containerOf(service)]))
 }
 
-/** After a downgrade, release 0.4.0 replaces a pod with a note of version 2, whose addresses it does not know. */
-export function formatNote({ deployment, services, copyIds, hasPrivateSubnet }: PodVersion): string {
+export function formatNote({ deployment, services, copyIds }: PodVersion): string {
   const { name, tenure, root, application } = deployment
   return JSON.stringify({
-    version: hasPrivateSubnet ? 2 : 1,
+    version: 2,
     deployment: { name, tenure, root, application },
     services,
     copyIds,
   })
 }
 
-/** Returns undefined if the pod has no note, or one of a later release. */
+/** Returns undefined if the pod has no note, or one of another format. */
 export function parseNote(note: string): PodVersion | undefined {
   const { version, ...rest } = JSON.parse(note || '{}')
-  return [1, 2].includes(version) ? { ...rest, hasPrivateSubnet: version === 2 } : undefined
+  return version === 2 ? rest : undefined
 }
 
 /** Must stay stable across releases, or an upgrade of the edge restarts the service. Omit new fields if unset. */

@@ -11,7 +11,6 @@ import { text } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { realClock } from '../../../base/io/clock.ts'
 import { silentLog } from '../../../base/io/log.ts'
-import { addEarlierVersion, readEarlierRelease } from '../../io/earlier-releases/folder-note.ts'
 import { TestNetwork } from '../../testing-host.ts'
 import type { Application, Service } from '../application.ts'
 import type { Running } from '../deployment.ts'
@@ -222,23 +221,5 @@ describe('an application in a pod', { skip }, () => {
     await supervise((running = adopted[0]!))
     assert.equal(await visit(), firstAnswer)
     await until(async () => !existsSync(join(root, 'hosting', 'pods', second)))
-  })
-
-  test('keeps the addresses of release 0.4.0 in a new pod, until the next deployment', async () => {
-    const deployAndResolve = async (cid: string): Promise<string> => {
-      await running!.instance.stop()
-      running = undefined
-      await deploy([db, web('1')], false, cid)
-      assert.match(await visit(), /^1\n/)
-      return (await engine.execute(running!, 'db', ['/bin/cat', '/etc/hosts'])).stdout
-    }
-    await addEarlierVersion(root, 'app', 'earlier')
-    assert.match(await deployAndResolve('earlier'), /192\.0\.2\.3 web/)
-    // Release 0.5.0 adopted such pods without a record of them.
-    for (const end of ['', '.mirror']) await rm(join(root, `earlier-release.json${end}`))
-    running = (await restartEdge())[0]
-    assert.deepEqual(readEarlierRelease(root)?.roots, ['earlier'])
-    assert.match(await deployAndResolve('earlier'), /192\.0\.2\.3 web/)
-    assert.match(await deployAndResolve('later'), /172\.17\.255\.3 web/)
   })
 })

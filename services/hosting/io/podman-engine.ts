@@ -7,7 +7,6 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { chunksOf } from '../../../edge/semantics/body.ts'
 import type { Host } from '../../host.ts'
-import { addEarlierVersion, earlierVersionsIn } from '../../io/earlier-releases/folder-note.ts'
 import type { CommandResponse } from '../api.ts'
 import { limitsOf, volumesOf } from '../application.ts'
 import type { Deployment, Instance, Running } from '../deployment.ts'
@@ -46,7 +45,7 @@ export class PodmanEngine implements Engine {
   static async open(host: Host, folder: string, outside: Outside): Promise<PodmanEngine> {
     const runtime = await openRuntime(folder)
     try {
-      // The volumes are opened in any case, so that those of an earlier release stay with their owner.
+      // The volumes are opened in any case, so that stored ones stay with their owner.
       const volumes = await Volumes.open(host, runtime, join(folder, 'volumes'))
       if (volumes.problem !== '')
         host.log.warn({ what: volumes.problem }, 'this machine runs no applications with volumes')
@@ -76,7 +75,6 @@ export class PodmanEngine implements Engine {
         leftovers.push(pod)
         continue
       }
-      if (!version.hasPrivateSubnet) await this.#keepAddresses(version.deployment)
       const instance = this.#instanceOf(pod, version, reportsOf(version.deployment))
       try {
         await instance.adopt()
@@ -113,9 +111,7 @@ export class PodmanEngine implements Engine {
     }
     await this.#removingLeftovers
 
-    const isOfEarlierRelease = earlierVersionsIn(this.#host.folder)
-    const hasPrivateSubnet = !isOfEarlierRelease(deployment.name, deployment.root)
-    const common = { deployment, copyIds, hasPrivateSubnet }
+    const common = { deployment, copyIds }
     const present = before && this.#instances.get(before.pod)
     if (present !== undefined) {
       const next = { ...common, services: withSlots(services, present.version.services) }
@@ -134,8 +130,6 @@ export class PodmanEngine implements Engine {
         pod,
         sharesLoopback: sharesLoopback(deployment),
         writtenBytesMax,
-        // A runtime of release 0.5.0 refuses the field.
-        ...(!hasPrivateSubnet && { hasPrivateSubnet }),
       })
       await addCopies(pod)
       await instance.open()
@@ -195,13 +189,6 @@ export class PodmanEngine implements Engine {
     throw new Fault('app/failed', 'the edge is shutting down')
   }
 
-  /** An application may trust only the source address of release 0.4.0, so a reboot must not change it. */
-  async #keepAddresses({ name, root }: Deployment): Promise<void> {
-    await addEarlierVersion(this.#host.folder, name, root).catch(err =>
-      this.#host.log.warn({ err, application: name }, 'a reboot will change the addresses of an application'),
-    )
-  }
-
   #instanceOf(pod: string, version: PodVersion, { onLine, onBug, onStopping }: Reports): PodInstance {
     const { settings, clock } = this.#host
     const options = {
@@ -252,8 +239,7 @@ async function updatesInPlace(
 ): Promise<boolean> {
   const [before, after] = [present.version.deployment, next.deployment]
   const isSamePod = before.tenure === after.tenure && sharesLoopback(before) === sharesLoopback(after)
-  const isPrivate = present.version.hasPrivateSubnet && next.hasPrivateSubnet
-  if (!isSamePod || !isPrivate || present.failure() !== '') return false
+  if (!isSamePod || present.failure() !== '') return false
   return mustReplace || (await present.changedBy(next)).length < next.services.length
 }
 

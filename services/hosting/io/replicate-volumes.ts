@@ -13,7 +13,6 @@ import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import type { VolumeSnapshot } from '../api.ts'
 import type { Deployment } from '../deployment.ts'
-import { earlierStateFile, migrateVolumes } from '../earlier-releases/migrate-volumes.ts'
 import type { Copies, DataChange, EngineVolumes } from '../engine.ts'
 import type { OpenRuntime } from '../privileged/open-runtime.ts'
 import { copiesFile } from '../privileged/volume-files.ts'
@@ -21,6 +20,7 @@ import { volumeOperations } from '../privileged/volume-operations.ts'
 import { VolumeReplica } from '../volume-replica.ts'
 import { CopyExchange } from './copy-exchange.ts'
 import { limitBytes } from './limit-bytes.ts'
+import { earlierStateFile, migrateVolumes } from './podman-volumes.ts'
 import { type Draft, VolumeStore } from './volume-store.ts'
 
 type VolumesRuntime = Omit<OpenRuntime, typeof Symbol.asyncDispose>
@@ -53,8 +53,6 @@ export class Volumes implements Copies, EngineVolumes {
 
   /** `folder` belongs to the edge, and has a folder with the vote for each tenure. */
   static async open(host: Host, runtime: VolumesRuntime, folder: string): Promise<Volumes> {
-    // Release 0.3.0 stored imports there.
-    await rm(join(folder, '.drafts'), { recursive: true, force: true })
     await makeFolder(folder, 0o700)
     const listed = await runtime.call(volumeOperations.list, {})
     const tenures = await readdir(folder)

@@ -157,7 +157,7 @@ export class PodInstance implements Instance {
     const canOverlap =
       next.deployment.application.overlaps === true &&
       !sharesLoopback(next.deployment) &&
-      (await this.#options.ask(operations.hasSpareAddresses, {}).catch(withoutFault))
+      (await this.#options.ask(operations.hasSpareAddresses, {}))
     await this.supervisor.revert()
     const changed = await this.changedBy(next)
     const running = this.#version.services.filter(({ name }) => this.supervisor.isServing(name))

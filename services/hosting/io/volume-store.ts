@@ -37,7 +37,7 @@ export interface Draft extends AsyncDisposable {
   export(volume: string): Readable
   /** Further fault: bytes/malformed. */
   import(volume: string, archive: AsyncIterable<Uint8Array>): Promise<void>
-  /** Takes a volume that release 0.2.0 kept in Podman. */
+  /** Takes a volume from Podman's store, for podman-volumes.ts. */
   importEarlier(volume: string): Promise<void>
   /** Replaces the volumes that the draft has, or `only` one, and adds a copy. No program may run. */
   apply(about: Omit<Copy, 'id'>, only?: string): Promise<void>

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
 import { isInstalled } from '../io/run-tool.ts'
 import { dockerResolverRules, localRoute, outgoingRules } from '../outgoing-rules.ts'
-import type { PodAddresses } from '../pod-addresses.ts'
+import { podAddresses } from '../pod-addresses.ts'
 import { removeTree } from './container-layers.ts'
 import type { PodNetwork } from './container-operations.ts'
 import { identify, type KnownProcess } from './container-process.ts'
@@ -20,9 +20,10 @@ import { forwarderUser } from './container-users.ts'
 
 const forwarderProgram = fileURLToPath(new URL('../io/port-forwarder.ts', import.meta.url))
 const forwarderStartMs = 30_000
+const { bridge, subnet } = podAddresses
 
 /** Without nft, outgoing connections are refused at once. Fault app/failed. */
-export async function createBridge(podPid: number, { bridge, subnet }: PodAddresses): Promise<void> {
+export async function createBridge(podPid: number): Promise<void> {
   await configure(podPid, [
     'link add services address 02:00:00:00:00:01 type bridge',
     `address add ${bridge}/24 dev services`,
@@ -42,11 +43,7 @@ export async function configureBridge(podPid: number, { addresses }: PodNetwork)
 }
 
 /** Writes `hosts` and `resolv.conf` in place, because running containers have them mounted. */
-export async function writeNetworkFiles(
-  folder: string,
-  { hosts }: PodNetwork,
-  { bridge }: PodAddresses,
-): Promise<void> {
+export async function writeNetworkFiles(folder: string, { hosts }: PodNetwork): Promise<void> {
   const lines = hosts.map(({ address, names }) => `${address} ${names.join(' ')}\n`)
   const files = {
     hosts: ['127.0.0.1 localhost\n', ...lines].join(''),
@@ -68,11 +65,10 @@ export async function connectService(
   podPid: number,
   pid: number,
   slot: number,
-  addresses: PodAddresses,
   spare?: number,
 ): Promise<void> {
-  const service = addresses.service(slot)
-  const own = spare === undefined ? service : addresses.spare(spare)
+  const service = podAddresses.service(slot)
+  const own = spare === undefined ? service : podAddresses.spare(spare)
   await configure(podPid, [
     `link add to${pid} type veth peer name eth0 address ${macOf(own)} netns ${pid}`,
     `link set to${pid} master services up`,
@@ -80,10 +76,10 @@ export async function connectService(
   await configure(pid, [
     `address add ${own}/24 dev eth0`,
     'link set eth0 up',
-    `route add default via ${addresses.bridge}`,
+    `route add default via ${bridge}`,
     ...(own === service ? [] : [`address add ${service}/32 dev lo`]),
   ])
-  const rules = [dockerResolverRules(own, addresses.bridge)]
+  const rules = [dockerResolverRules(own, bridge)]
   if (own !== service)
     rules.push(
       'add table ip spare',

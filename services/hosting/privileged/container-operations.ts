@@ -117,12 +117,10 @@ export const containerOperations = defineOperations('containers', {
   createPod: {
     request: v.strictObject({
       pod,
-      // Applications of release 0.2.0 may expect each other at `localhost`.
+      // The services then reach each other at `localhost`.
       sharesLoopback: v.boolean(),
       // The limit applies to all that the containers write outside their volumes.
       writtenBytesMax: v.optional(bytes),
-      // True by default. See pod-addresses.ts.
-      hasPrivateSubnet: v.optional(v.boolean()),
     }),
   },
   /** Programs that still run get their stop signal, and a short time. */
@@ -151,7 +149,7 @@ export const containerOperations = defineOperations('containers', {
   remove: { request: ofService },
   /** Does nothing if the program runs, or if `attempt` is that of the last start. */
   start: { request: v.strictObject({ pod, service, attempt: v.pipe(v.string(), v.uuid()), spare }) },
-  /** Whether `start` accepts `spare`. A runtime of release 0.6.0 lacks this operation. */
+  /** Whether `start` accepts `spare`, which needs nft. */
   hasSpareAddresses: { request: v.strictObject({}), response: v.boolean() },
   /** Gives the address of its slot to a container that was started with `spare`. */
   takeAddress: { request: ofService },

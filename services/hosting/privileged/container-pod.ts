@@ -14,7 +14,7 @@ import { basename, join } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { isDiskFull, readJson, unlessMissing } from '../../../base/io/file.ts'
 import type { DiskUse } from '../api.ts'
-import { type Addressed, podAddresses } from '../pod-addresses.ts'
+import { podAddresses } from '../pod-addresses.ts'
 import type { TmpfsOptions } from '../tmpfs-options.ts'
 import { addCopies, fillVolume } from './container-files.ts'
 import { countMemoryKills, readUsage } from './container-groups.ts'
@@ -51,7 +51,7 @@ export interface PodContext extends RuntimeContext {
   ) => Promise<string>
 }
 
-interface PodRecord extends Addressed {
+interface PodRecord {
   readonly holder: KnownProcess
   readonly forwarder?: KnownProcess
   readonly sharesLoopback: boolean
@@ -123,25 +123,23 @@ export class Pod {
     return isRunning(holder) ? holder : undefined
   }
 
-  async create(
-    sharesLoopback: boolean,
-    writtenBytesMax: number | undefined,
-    addressed: Addressed,
-  ): Promise<void> {
+  async create(sharesLoopback: boolean, writtenBytesMax: number | undefined): Promise<void> {
     if ((await this.holder()) !== undefined) return
     if (existsSync(this.#folder)) await this.remove()
     await mkdir(this.#folder, { recursive: true })
     // Podman's runtime mounts the files for /etc as root of the application.
     await chmod(this.#folder, 0o711)
-    await writeNetworkFiles(this.#folder, { hosts: [], addresses: [] }, podAddresses(addressed))
+    await writeNetworkFiles(this.#folder, { hosts: [], addresses: [] })
     const hasDisk = await createLayers(this.#layers, writtenBytesMax)
     const network = ['--share', 'net', '--network', 'none', '--no-hosts', lowPortsOption]
     await this.#podman.createPod(['--name', this.name, ...network, '--uidmap', users, '--gidmap', users])
     await this.#podman.run(['pod', 'start', this.name])
     const infra = await this.#podman.run(['pod', 'inspect', '--format', '{{.InfraContainerID}}', this.name])
     const holder = await this.#processOf(infra)
-    if (!sharesLoopback) await createBridge(holder.pid, podAddresses(addressed))
-    await this.#writeJson('pod.json', { holder, sharesLoopback, writtenBytesMax, hasDisk, ...addressed })
+    if (!sharesLoopback) await createBridge(holder.pid)
+    // Release 0.9.0 demands `hasPrivateSubnet` of a pod that it takes over after a rollback.
+    const record = { holder, sharesLoopback, writtenBytesMax, hasDisk, hasPrivateSubnet: true }
+    await this.#writeJson('pod.json', record)
   }
 
   async remove(): Promise<void> {
@@ -166,7 +164,7 @@ export class Pod {
 
   async setNetwork(network: PodNetwork): Promise<void> {
     const pod = await this.#live()
-    await writeNetworkFiles(this.#folder, network, podAddresses(pod))
+    await writeNetworkFiles(this.#folder, network)
     if (!pod.sharesLoopback) await configureBridge(pod.holder.pid, network)
   }
 
@@ -298,8 +296,7 @@ export class Pod {
     })
     await handOverPipes(process)
     await prepareTmpfs(process.pid, record.tmpfsOptions ?? [])
-    if (!pod.sharesLoopback)
-      await connectService(pod.holder.pid, process.pid, record.slot, podAddresses(pod), spare)
+    if (!pod.sharesLoopback) await connectService(pod.holder.pid, process.pid, record.slot, spare)
     const kills = { count: await countMemoryKills(), seenAt: 0 }
     const run = { attempt, process, startedAt: Date.now(), hasBegun: false, kills }
     await this.#keep(service, { ...record, run })
@@ -312,8 +309,8 @@ export class Pod {
 
   async takeAddress(service: string): Promise<void> {
     const { run, slot } = await this.#settled(service)
-    const address = podAddresses(await this.#live()).service(slot)
-    if (isRunning(run?.process)) await takeAddress(run!.process.pid, address)
+    await this.#live()
+    if (isRunning(run?.process)) await takeAddress(run!.process.pid, podAddresses.service(slot))
   }
 
   /** May overlap with other calls, because the program decides how long it takes. */

@@ -118,7 +118,7 @@ export function runningFolder(folder: string): string {
 
 /** Runs Podman. Methods throw Fault app/failed with its error output. */
 export class Podman {
-  /** Release 0.2.0 kept the data in volumes of Podman. This folder has one for each of them. */
+  /** Has a folder for each volume of Podman, which only podman-volumes.ts reads. */
   readonly volumesFolder: string
   readonly runningFolder: string
   readonly #folder: string

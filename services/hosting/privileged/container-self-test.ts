@@ -73,7 +73,7 @@ export async function tryContainer({ call }: Pick<Runtime, 'call'>, folder: stri
 
 async function awaitAnswer(call: Runtime['call']): Promise<void> {
   using forwarder = await Forwarder.open(await call(operations.startForwarder, { pod }))
-  const addresses = [podAddresses({ hasPrivateSubnet: true }).service(0)]
+  const addresses = [podAddresses.service(0)]
   await forwarder.follow({ bytesPerSMax: mib, entrances: [{ socket: 'in', addresses, port: 80 }], ways: [] })
   const hasAnswered = await poll({ withinMs: answerMs, pauseMs: 200 }, async () => {
     const socket = connect({ path: join(forwarder.folder, 'in'), signal: AbortSignal.timeout(answerMs) })

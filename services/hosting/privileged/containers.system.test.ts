@@ -29,7 +29,7 @@ import { skip, until, writeImage } from './testing-containers.ts'
 
 const root = await mkdtemp(join(tmpdir(), 'inxt-containers-'))
 after(() => rm(root, { recursive: true, force: true }))
-const { bridge: bridgeAddress, service: serviceAddress } = podAddresses({ hasPrivateSubnet: true })
+const { bridge: bridgeAddress, service: serviceAddress } = podAddresses
 const mib = 2 ** 20
 
 test('a store opens by a relative path and after a move, and keeps its volumes', { skip }, async () => {

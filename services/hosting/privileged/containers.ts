@@ -65,8 +65,8 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
         .sort((a, b) => (a.holder?.startTicks ?? 0) - (b.holder?.startTicks ?? 0))
         .map(({ name, holder }) => ({ pod: name, isAlive: holder !== undefined }))
     },
-    createPod: ({ pod, sharesLoopback, writtenBytesMax, hasPrivateSubnet = true }) =>
-      alone(pod, one => one.create(sharesLoopback, writtenBytesMax, { hasPrivateSubnet })),
+    createPod: ({ pod, sharesLoopback, writtenBytesMax }) =>
+      alone(pod, one => one.create(sharesLoopback, writtenBytesMax)),
     removePod: ({ pod }) => alone(pod, one => one.remove()),
     writeNote: ({ pod, note }) => alone(pod, one => one.writeNote(note)),
     readNote: ({ pod }) => podOf(pod).readNote(),

@@ -35,7 +35,7 @@ export function socketOf(folder: string): string {
 
 /** Deletes all but the volumes from the folder of a runtime whose containers have ended. */
 export async function deleteImages(folder: string): Promise<void> {
-  // Release 0.2.0 kept volumes in the store.
+  // The store may have volumes that podman-volumes.ts has not converted yet.
   const kept = ['volumes', 'store', lockName, basename(ownerFile), 'lost+found']
   for (const parent of [folder, join(folder, 'store')])
     for (const name of (await readdir(parent).catch(unlessMissing)) ?? [])

@@ -18,7 +18,7 @@ export type DiskState = Infer<typeof diskState>
 const stored = v.object({
   version: v.literal(2),
   copies: v.array(copy),
-  /** Absent if the newest copy was fetched. Release 0.3.0 treats any later btrfs transaction as a change. */
+  /** Absent if the newest copy was fetched. Its value does not matter. */
   generation: v.optional(wholeNumber),
 })
 

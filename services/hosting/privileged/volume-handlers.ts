@@ -16,7 +16,7 @@ import { VolumeDisk } from './volume-disk.ts'
 import { checked, copiesFile } from './volume-files.ts'
 import { volumeOperations } from './volume-operations.ts'
 
-/** Release 0.2.0 kept the data in volumes of Podman, named `<tenure>.<volume>`. */
+/** The volumes of Podman that podman-volumes.ts converts, named `<tenure>.<volume>`. */
 export interface EarlierVolumes {
   readonly volumesFolder: string
   removeVolumes(names: readonly string[]): Promise<void>

@@ -26,7 +26,7 @@ export const volumeOperations = defineOperations('volumes', {
     request: v.strictObject({}),
     response: v.object({ tenures: v.array(v.string()), problem: v.string() }),
   },
-  /** Applies the limit, and deletes the drafts of an earlier edge. The volumes stay as they are. */
+  /** Applies the limit, and deletes the drafts of a previous run. The volumes stay as they are. */
   open: { request: v.strictObject({ tenure, bytesMax }), response: diskState },
   state: { request: v.strictObject({ tenure }), response: diskState },
   /** Unmounts the disk. Containers that still use it keep it. */
@@ -63,7 +63,7 @@ export const volumeOperations = defineOperations('volumes', {
   },
   discard: { request: v.strictObject({ tenure, draft }) },
 
-  /** Lists the volumes that release 0.2.0 kept in Podman. */
+  /** Lists the volumes in Podman's store, which only root can read, for podman-volumes.ts. */
   listEarlier: { request: v.strictObject({ tenure }), response: v.array(v.string()) },
   importEarlier: { request: v.strictObject({ tenure, draft, volume }) },
   deleteEarlier: { request: v.strictObject({ tenure }) },

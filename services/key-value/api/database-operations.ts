@@ -55,7 +55,7 @@ export interface RestorePoint {
   readonly reason: (typeof pointReasons)[number]
   /** Names of the migrations, or the target of the restore. */
   readonly detail?: string | undefined
-  /** Digests of the migrations' names and SQL; absent up to release 0.5.0. */
+  /** Digests of the migrations' names and SQL. */
   readonly digests?: readonly string[] | undefined
   /** Size of the database; 0 if it did not exist. */
   readonly bytes: number

@@ -21,21 +21,13 @@ export async function findUndoneMigrations(
   pending: readonly string[],
 ): Promise<MissingMigrations | undefined> {
   const files = migrations!.files.filter(({ name }) => pending.includes(name))
-  return refusalOfUndone(database, await pointsOf(access, database), files)
-}
-
-/** `points` are those of the database, oldest first. */
-export function refusalOfUndone(
-  database: string,
-  points: readonly RestorePoint[],
-  pending: readonly Migration[],
-): MissingMigrations | undefined {
+  const points = await pointsOf(access, database)
   const lastRestore = points.findLastIndex(({ reason }) => reason === 'restore')
   // A deleted database is recreated, with all migrations.
   const lastDeletion = points.findLastIndex(({ reason }) => reason === 'deletion')
   if (lastRestore <= lastDeletion) return undefined
   const earlier = points.slice(0, lastRestore).filter(({ reason }) => reason === 'migration')
-  const names = pending.filter(file => earlier.some(point => hasApplied(point, file))).map(({ name }) => name)
+  const names = files.filter(file => earlier.some(point => hasApplied(point, file))).map(({ name }) => name)
   if (names.length === 0) return undefined
   const list = names.join(', ').slice(0, 1000)
   const cause = `a restore of the database ${database} has undone the migrations ${list}`
@@ -52,7 +44,7 @@ export async function pointBefore(
   return point?.reason === 'migration' ? [{ database, id: point.id }] : []
 }
 
-/** Points of release 0.5.0 have no digests. */
+/** A point without digests names its migrations only in its list. */
 function hasApplied(point: RestorePoint, file: Migration): boolean {
   return point.digests?.includes(digestOf(file)) ?? listsName(point, file.name)
 }

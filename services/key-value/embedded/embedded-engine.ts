@@ -32,7 +32,7 @@ export async function runRequest(
     case 'get': {
       const found = await values.get(site, request.key)
       const bytes = found?.value?.length ?? 0
-      if (bytes > readLimitOf(request)) return sizeOnly(request, bytes)
+      if (bytes > readLimitOf(request)) return sizeOnly(bytes)
       const expiresAt = found?.expiresAt ?? neverExpires
       return { found: found?.value && { value: found.value, metadata: found.metadata, expiresAt } }
     }
@@ -99,7 +99,7 @@ export class EmbeddedEngine implements Engine {
   /** Fault bytes/malformed. */
   static async open(options: EmbeddedEngineOptions, content: Iterable<Uint8Array>): Promise<EmbeddedEngine> {
     const engine = new EmbeddedEngine(options, await readRecords(content))
-    // Release 0.7.0 kept expired values beyond the store's limit.
+    // Values that expired while the store slept must not count toward its limit.
     await engine.#inOneStep(async () => engine.#sweep())
     return engine
   }

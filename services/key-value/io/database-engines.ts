@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../../base/fault.ts'
 import type { LimitUse } from '../../../base/limits/limit-monitor.ts'
-import { settingDefinitions } from '../../../config/all-settings.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
 import type { Host } from '../../host.ts'
 import { pageBytes } from '../api/database-limits.ts'
@@ -109,12 +108,6 @@ export class DatabaseEngines {
     return promise
   }
 
-  /** In release 0.4.0, `functions.storeBytesMax` also limited databases. */
-  get #bytesMax(): number {
-    const { [sizeLimit]: own, 'functions.storeBytesMax': former } = this.#host.settings
-    return own === settingDefinitions[sizeLimit].default ? Math.max(own, former) : own
-  }
-
   *#uses(): Generator<LimitUse> {
     for (const [space, { catalog }] of this.#copies)
       for (const { pageCount } of catalog.heads.values())
@@ -122,7 +115,7 @@ export class DatabaseEngines {
           name: sizeLimit,
           site: labelOfSpace(space),
           used: pageCount * pageBytes,
-          max: this.#bytesMax,
+          max: this.#host.settings[sizeLimit],
           unit: 'bytes',
         }
   }
@@ -135,7 +128,7 @@ export class DatabaseEngines {
 
   #engineOf(copies: WorkingCopies, { space, leading }: EngineOptions): DatabaseEngine {
     const { settings, clock, date, clockHistory, memory, log, limits } = this.#host
-    const bytesMax = this.#bytesMax
+    const bytesMax = this.#host.settings[sizeLimit]
     const site = labelOfSpace(space)
     const process = {
       sandbox: settings['functions.sandbox'],

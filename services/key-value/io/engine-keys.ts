@@ -128,9 +128,9 @@ export async function runInEngine(
         `${readLimitOf(request)}`,
       ])
       if (found === undefined) return {}
-      if (typeof found === 'number') return sizeOnly(request, found)
+      if (typeof found === 'number') return sizeOnly(found)
       const value = Array.isArray(found) ? encodeFields(fieldsIn(found)) : found
-      if (value.length > readLimitOf(request)) return sizeOnly(request, value.length)
+      if (value.length > readLimitOf(request)) return sizeOnly(value.length)
       return {
         found: { value, expiresAt, metadata: Array.isArray(found) ? hashMetadata : metadata?.toString() },
       }

@@ -47,7 +47,7 @@ export function openLogTables(options: LogFileOptions): Promise<DatabaseSync> {
   })
 }
 
-/** Rows of release 0.4.0 have no checksum, until a snapshot replaces them. */
+/** Rows of release 0.4.0 have no checksum. Backups have them too, and are read without a conversion. */
 function addChecksums(database: DatabaseSync): void {
   const columns = { store1: 'space, pointer, state', entry1: 'space, place, epoch, kind, bytes' }
   for (const [table, names] of Object.entries(columns)) {

@@ -3,7 +3,6 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Host } from '../../host.ts'
-import { importRedisFolder } from '../earlier-releases/import-redis-folder.ts'
 import type { StoreLogs } from '../leader/store-log.ts'
 import { logBytesPerValueByte } from '../store-accounts.ts'
 import type { ValueStore } from '../value-store.ts'
@@ -25,7 +24,6 @@ export async function openValueFiles(
     damage,
   })
   stack.defer(() => store.close())
-  await importRedisFolder(host, store)
   const path = join(folder, 'stores.sqlite')
   // Reads and deletions need an election and a snapshot, also in a file above a limit that was lowered.
   const fileBytesMin =

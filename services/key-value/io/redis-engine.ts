@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { makeProcessFolder } from '../../io/process-folder.ts'
-import { settleHiddenKeys } from '../earlier-releases/settle-hidden-keys.ts'
 import type { Engine, EngineOptions } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
@@ -15,6 +14,7 @@ import { EngineLimit } from './engine-limit.ts'
 import { EngineOffsets } from './engine-offsets.ts'
 import { type EngineProcess, type EngineProgram, startEngine } from './engine-process.ts'
 import { ReplicationStream } from './replication-stream.ts'
+import { settleHiddenKeys } from './settle-hidden-keys.ts'
 
 export interface RedisSettings {
   readonly label: string

@@ -36,7 +36,7 @@ export function openValueTable(options: Omit<DatabaseOptions, 'schema'>): Promis
   })
 }
 
-/** Rows of release 0.4.0 have no checksum until they are written again. */
+/** Rows of release 0.4.0 have no checksum. Backups have them too, and are read without a conversion. */
 function addChecksums(database: DatabaseSync): void {
   if (database.prepare('PRAGMA table_info(value1)').all().length === columns.length)
     database.exec('ALTER TABLE value1 ADD COLUMN crc32 INTEGER')

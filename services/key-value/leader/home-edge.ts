@@ -17,7 +17,10 @@ export const homesIn = (pointers: readonly Pointer[]): string[] =>
     )
     .map(({ home, members }) => home ?? members[0]!)
 
-/** Returns the edge that should lead a store, alive or not. A store of release 0.8.0 stays with its first member. */
+/**
+ * Returns the edge that should lead a store, alive or not. A store that release 0.8.0 created has no home, and stays
+ * with its first member. Edges must agree on its pointer and send it to each other, so none can rewrite it alone.
+ */
 export function homeOf({ logs, edgesOf }: StoreContext, space: string): string | undefined {
   const own = logs.of(space).pointer
   const stores = own?.index && own.home === undefined ? [space] : storesOfSite(space)

@@ -45,7 +45,7 @@ export interface StoreContext {
   ask(peer: string, space: string, request: StoreRequest): Promise<StoreReply>
   /** Whether a request could be sent now. A write that was never sent is safe to repeat. */
   isReachable(peer: string): Promise<boolean>
-  /** Returns the keys that release 0.2.0 stored, as a snapshot of the embedded store. Fault net/unreachable. */
+  /** Returns a site's keys in replicated-values.ts, as a snapshot of the embedded store. Fault net/unreachable. */
   readEarlierKeys(space: string): Promise<Uint8Array[]>
 }
 

@@ -44,7 +44,7 @@ export const pointer = v.object({
   id: storeId,
   index: wholeNumber,
   members: peerList,
-  /** Edge that should lead the store. Release 0.8.0 sets none. */
+  /** Edge that should lead the store; see `homeOf`. */
   home: v.optional(peer),
   /** When the owner named the home. The latest choice wins, whatever the index. */
   namedAt: v.optional(wholeNumber),

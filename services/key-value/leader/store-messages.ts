@@ -117,7 +117,7 @@ export const storeReply = v.object({
       position,
       isComplete: v.boolean(),
       isVoter: v.boolean(),
-      /** Format of the last snapshot. Release 0.6.0 does not send it. */
+      /** Format of the last snapshot. */
       format: v.optional(wholeNumber),
       /** Epoch of the last vote. */
       epoch: v.optional(epoch),
@@ -133,7 +133,7 @@ export const storeReply = v.object({
   /** Whether the edge may have lost its copy to file damage. */
   hasLostCopy: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),
-  /** Edge that should lead the store, in the view of this one. Release 0.8.0 does not send it. */
+  /** Edge that should lead the store, in the view of this one. */
   home: v.optional(text),
   /** Format that the edge's engine writes. */
   engine: v.optional(wholeNumber),

@@ -19,7 +19,7 @@ export class Catalog {
     this.#snapshot = readSnapshot(log)
   }
 
-  /** Whether release 0.4.0 has written a snapshot since, and so has discarded an unknown number of the points. */
+  /** Whether a snapshot without `dropped` has arrived since, which lacks an unknown number of the points. */
   get isOutdated(): boolean {
     if (this.#snapshot.index === this.#log.snapshot?.index) return false
     const snapshot = readSnapshot(this.#log)

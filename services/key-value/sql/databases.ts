@@ -14,10 +14,9 @@ import {
   scriptBytesMaxOf,
   scriptMsMax,
 } from '../api/database-limits.ts'
-import type { MigrationState, Order, Outcome, ProcessAction } from '../api/database-operations.ts'
+import type { Order, Outcome, ProcessAction } from '../api/database-operations.ts'
 import { fullDiskError, type SqlRequest, type SqlResult } from '../api/database-requests.ts'
 import { exceptionText } from '../api/storage-failure.ts'
-import { refusalOfUndone } from '../api/undone-migrations.ts'
 import { jsonBytes } from '../leader/store-log.ts'
 import { LogMoved } from './log-view.ts'
 import type { PageRecord, RecordBatches } from './page-records.ts'
@@ -57,11 +56,6 @@ const deletionsAtOnce = 500
 const repairMs = 60_000
 /** An import or export keeps its process for this long between two parts. */
 const transferMs = 60_000
-const migrateInput = v.object({
-  rule: v.string(),
-  files: v.array(v.object({ name: v.string(), sql: v.string() })),
-})
-const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 const restoreInput = v.object({ point: v.pipe(v.string(), v.maxLength(100)) })
 
 export class Databases {
@@ -140,31 +134,12 @@ export class Databases {
       return this.#restore(request).catch(error =>
         error instanceof LogMoved ? this.#restore(request) : Promise.reject(error),
       )
-    const refusal = action === 'migrate' ? await this.#refuseUndone(request) : undefined
-    if (refusal !== undefined) return refusal
     if (action !== 'delete') return this.#runSql(request, action)
     const before = this.#options.store.headOf(database)
     if (before.version > 0) await this.#write({ database, action, before }, 0)
     // The deletion has succeeded, whether or not the copy can be removed now.
     await this.#updateCopy(database).catch(withoutFault)
     return { answer: jsonBytes({}), version: 0 }
-  }
-
-  /** Commands up to release 0.5.0 do not look for undone migrations. `inxt db migrate` sends the rule `always`. */
-  async #refuseUndone(request: SqlRequest): Promise<SqlResult | undefined> {
-    const { database, input } = request
-    const points = this.#options.store.history?.points().filter(point => point.database === database) ?? []
-    if (!points.some(({ reason }) => reason === 'restore')) return undefined
-    const { rule, files } = parseJson(migrateInput, textOf(input), 'input/invalid', 'the migrations')
-    if (rule === 'always') return undefined
-    const plan = await this.#runSql(request, 'plan')
-    if (plan.answer === undefined) return plan
-    const { pending }: MigrationState = JSON.parse(textOf(plan.answer))
-    const pendingFiles = files.filter(({ name }) => pending.includes(name))
-    const undone = refusalOfUndone(database, points.map(presented), pendingFiles)
-    return (
-      undone && { error: `${undone.cause}; to repeat them, run \`inxt db migrate\``, version: plan.version }
-    )
   }
 
   async #runSql(request: SqlRequest, action: ProcessAction): Promise<SqlResult> {

@@ -1,12 +1,12 @@
 // The records in the log of a store with databases. They have the format of the embedded store
-// (embedded/value-records.ts), in which release 0.4.0 runs such a store.
+// (embedded/value-records.ts). Logs arrive from peers and from backups, so the forms of all releases are read.
 //
 //   page NAME NUMBER   a page; without a value, a deleted one
 //   database NAME      JSON: the head, which ends each transaction; without a value, the database is deleted
 //   point              JSON: a restore point, which stands for the state after the records before it
 //   dropped            first record of a snapshot: the points up to this serial number are gone
 //
-// The last two have expired, so release 0.4.0 leaves them out of its snapshots, which lack the earlier pages.
+// The last two are marked as expired. A snapshot by release 0.4.0 lacks them, and the earlier pages.
 
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'

@@ -96,24 +96,6 @@ export const publisherApi = defineRoutes({
     ...forUploaders,
     response: v.object({ isStored: v.boolean() }),
   },
-  tryVersion: {
-    method: 'POST',
-    path: '/inxt/uploads/trial/<root>',
-    summary:
-      'Requests the start pages of the live version and of this one, without an encrypted channel. ' +
-      'The root of the grant is `trial` and the CID.',
-    ...forPublishers,
-    bytesMax: 1024,
-    response: v.object({
-      tried: triedPage,
-      live: v.optional(triedPage),
-      missingMigrations: v.optional(v.array(missingMigrations)),
-      appliedMigrations: about(
-        v.optional(v.array(v.string())),
-        'A line for each database that the smoke test migrated.',
-      ),
-    }),
-  },
   tryPage: {
     method: 'POST',
     path: '/inxt/uploads/trial/<root>/page',

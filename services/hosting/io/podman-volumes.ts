@@ -1,20 +1,27 @@
 // Takes over volumes as release 0.2.0 stored them: a volume of Podman, and an encrypted archive from another machine.
+//
+// No step of migrations/ can do this: only the hosting runtime reads Podman's store, and only a published version has
+// the key of the archives. So it happens when the volumes open.
 
 import { createReadStream } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readJson } from '../../../base/io/file.ts'
 import type { Host } from '../../host.ts'
-import type { VolumeSnapshot } from '../api.ts'
-import { volumePattern, volumePurpose, volumesOf } from '../application.ts'
+import { volumePattern, volumesOf } from '../application.ts'
 import type { Deployment } from '../deployment.ts'
-import { decryptArchive } from '../io/volume-archive.ts'
-import type { VolumeStore } from '../io/volume-store.ts'
 import type { Runtime } from '../privileged/client.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
+import { decryptArchive } from './volume-archive.ts'
+import type { VolumeStore } from './volume-store.ts'
 
 export const earlierStateFile = 'state.json'
 const hashPattern = /^[0-9a-f]{64}$/
+
+interface VolumeSnapshot {
+  readonly at: number
+  readonly hashes: Readonly<Record<string, string>>
+}
 
 interface Migration {
   readonly host: Host
@@ -25,7 +32,7 @@ interface Migration {
 
 /** Moves what the release stored to the disk, and deletes it afterwards. Faults: app/failed, bytes/*. */
 export async function migrateVolumes(migration: Migration, deployment: Deployment): Promise<void> {
-  const { runtime, store, folder } = migration
+  const { host, runtime, store, folder } = migration
   const file = join(folder, earlierStateFile)
   const { snapshot, isOwn } = ((await readJson(file)) ?? {}) as { snapshot?: unknown; isOwn?: boolean }
   if (!isSnapshot(snapshot)) return
@@ -33,6 +40,9 @@ export async function migrateVolumes(migration: Migration, deployment: Deploymen
   const names = [...Object.keys(snapshot.hashes), ...volumesOf(application)]
   const stored = isOwn === true ? await runtime.call(volumeOperations.listEarlier, { tenure }) : []
   const own = stored.filter(name => names.includes(name))
+  const hasKey = application.volumeKeys?.[host.peers.self] !== undefined
+  // A later deployment has gone on without this machine. A rollback brings the key of its archives back.
+  if (!hasKey && Object.keys(snapshot.hashes).some(name => !own.includes(name))) return
   // The volumes have more than their last archive.
   const at = snapshot.at + Number(own.length > 0)
   if (at > (store.copies.at(-1)?.index ?? 0)) await adopt(migration, deployment, { ...snapshot, at }, own)
@@ -64,7 +74,7 @@ async function adopt(
 /** Opens the key that the owner encrypted for this machine. Fault bytes/malformed. */
 function archiveKey({ peers }: Host, { name, application }: Deployment): Uint8Array {
   const box = Buffer.from(application.volumeKeys?.[peers.self] ?? '', 'base64url')
-  return peers.open(box, volumePurpose(name))
+  return peers.open(box, `volumes of ${name}`)
 }
 
 /** The names become paths, and another machine may have chosen them. */

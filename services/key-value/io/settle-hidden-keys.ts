@@ -1,12 +1,13 @@
 // Settles what release 0.7.0 wrote into a Valkey or Redis after downtime or a jump of the clock. It kept copies of the
 // keys that had expired meanwhile, and postponed other expiries. Its records are hashes in the metadata database.
 //
-// A leader of 0.7.0 can still write them, so every start of an engine looks for them. The changes are logged before
-// those of any client: a copy is valid only as long as nobody has written its key.
+// They are part of a store's log, which also arrives from peers and from backups, and which only its leader may
+// change. So every start of an engine looks for them. The changes are logged before those of any client: a copy is
+// valid only as long as nobody has written its key.
 
 import { metadataDatabase } from '../embedded/engine-commands.ts'
-import { type EngineClient, inMetadataDatabase } from '../io/engine-keys.ts'
-import { listKey } from '../io/kept-keys.ts'
+import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
+import { listKey } from './kept-keys.ts'
 
 /** Maps "<database> <postponed expiry> <key>" to the original expiry. */
 const originalsKey = 'inxt:original-expiry'
