@@ -163,10 +163,6 @@ export const faultCodes = {
     'The site would be less protected, so nothing was changed.',
     'Keep these rules in _proxy.json, or accept that with --weaken-protection. Those of `inxt rule add` always stay.',
   ],
-  'rule/unsupported': [
-    'Visitors would bypass the rule at these edges, so it was not added.',
-    'Upgrade them first, or accept that with --allow-earlier-edges.',
-  ],
   'rule/unconfirmed': [
     'The change is in effect at the edges that confirmed it. The others fetch it when they reach one of those.',
     'Repair or remove the edges named above. Run the command again to confirm the change.',
@@ -238,7 +234,6 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'dns/drops-mail': [undefined, 'Keep its MX records, or confirm their removal.'],
   'dns/bogus': [undefined, 'Use its keys, or remove its DS record at the registrar and wait a day.'],
   'rule/weakens': [undefined, 'Keep these rules, or confirm their removal.'],
-  'rule/unsupported': [undefined, 'Upgrade them first.'],
   'rule/unconfirmed': [undefined, 'Repair or remove the edges named above, and try again.'],
   'publish/timeout': [undefined, 'Try again. The change continues where it stopped.'],
   'publish/conflict': [undefined, 'Check the versions of the site. Try again if yours is still wanted.'],
@@ -309,6 +304,12 @@ export function isFault(error: unknown, code?: FaultCode): error is Fault {
 export function withoutFault(error: unknown): undefined {
   if (!isFault(error)) throw error
   return undefined
+}
+
+/** For `catch`: makes a Fault the result, and throws other errors. */
+export function asFault(error: unknown): Fault {
+  if (!isFault(error)) throw error
+  return error
 }
 
 /** Returns undefined if the synchronous `action` throws a Fault, or with `code`, only that one. */

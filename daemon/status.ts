@@ -1,13 +1,13 @@
 // What an edge says of itself at /inxt/status: nothing of clients, all of it cheap to read.
 
 import type { EdgeProblem, EdgeStatus } from '../base/api/edge.ts'
-import { announcedFeatures } from '../base/api/features.ts'
 import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { missingAddOns } from '../base/io/native-addon.ts'
 import { programVersion } from '../base/io/version.ts'
 import { formatCid } from '../content/dag/cid.ts'
 import { siteBlocksMax } from '../content/replication/pinned-sites.ts'
+import { siteFormat } from '../edge/sites/rule-files.ts'
 import { zoneProblem } from '../resolver/owner-zones/explain-zone-problem.ts'
 import type { ZoneStatus } from '../resolver/owner-zones/zone-entry.ts'
 import type { ContentPart } from '../services/content/content-part.ts'
@@ -25,7 +25,6 @@ export interface PartStatus {
   readonly changes: () => Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> | undefined
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
-  readonly peerFeatures: (() => EdgeStatus['peerFeatures']) | undefined
   readonly hasPartners: () => boolean
   readonly hasOutdatedPartner: () => boolean
   readonly problems: () => readonly EdgeProblem[]
@@ -61,11 +60,11 @@ export function createStatus(
       address: edgeContext.settings['edge.address'],
       ipv6: edgeContext.settings['edge.ipv6'],
       ...programVersion(),
-      features: announcedFeatures,
+      // Release 0.9.0 demands these names before it uses the routes behind them.
+      ...{ features: ['health-checks', 'zone-hand-over', 'home-edge'] },
       startedAt,
       ...(parts.hasPartners() && { hasPartners: true }),
       ...(parts.hasOutdatedPartner() && { hasOutdatedPartner: true }),
-      peerFeatures: parts.peerFeatures?.(),
       redisPort: edgeContext.settings['redis.port'],
       closedPorts: parts.closedPorts(),
       isExcluded: parts.isExcluded(),
@@ -100,8 +99,9 @@ export function createStatus(
         siteBytesMax,
         siteBlocksMax: siteBlocksMax(siteBytesMax),
         deniedSites: content.denied.sites().size,
-        opensPrivateCode: true,
-        enforcesRules: true,
+        siteFormat,
+        // Release 0.9.0 demands this on an open network where another operator's edge is too old.
+        ...{ enforcesRules: true },
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),

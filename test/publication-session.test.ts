@@ -13,7 +13,6 @@ import { edgeReports } from '../client/edges/status.ts'
 import { write } from '../client/gate/testing-repository.ts'
 import { actsAsMember } from '../client/io/as-member.ts'
 import { parseProfile } from '../client/network/network-profile.ts'
-import { checkReleases } from '../client/publish/earlier-edges.ts'
 import { hashFiles } from '../client/publish/hash-folder.ts'
 import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
 import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
@@ -36,11 +35,11 @@ describe('a publication session', () => {
   after(() => chain[Symbol.asyncDispose]())
 
   /** The first edge of the profile gives no status. */
-  async function serve(t: TestContext, release = '0.8.0', access = () => 'public'): Promise<SessionOptions> {
+  async function serve(t: TestContext, release = '0.9.0', access = () => 'public'): Promise<SessionOptions> {
     const { addresses, folder } = chain
     const sequencer = chain.edges[0]!
-    const file = join(import.meta.dirname, 'releases', release, 'responses.json')
-    const status = JSON.parse(await readFile(file, 'utf8'))['GET /inxt/status']
+    const file = join(import.meta.dirname, 'releases', '0.9.0', 'responses.json')
+    const status = { ...JSON.parse(await readFile(file, 'utf8'))['GET /inxt/status'], version: release }
     const server = createPinnedServer(async (request, response) => {
       if (request.method === 'GET') return void response.end(JSON.stringify(status))
       const body = (await json(request)) as RpcRequest
@@ -74,20 +73,17 @@ describe('a publication session', () => {
     await session.channel()
   })
 
-  test('an edge of release 0.7.0 stops a publication unless that is allowed, and one of 0.8.0 does not', async t => {
-    for (const release of ['0.7.0', '0.8.0']) {
-      await using session = await openSession(await serve(t, release), 'shop')
-      const checking = checkReleases(session, version(1))
-      if (release === '0.8.0') await checking
-      else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.8\.0 first/ })
-      await checkReleases(session, version(1), true)
-    }
+  test('an edge that is too old stops a publication, and says what to upgrade', async t => {
+    await assert.rejects(openSession(await serve(t, '0.8.0'), 'shop'), {
+      message: '127.0.0.1 runs inxt 0.8.0, which is too old for this release',
+      hint: /0\.9\.0 first/,
+    })
   })
 
   test('an external wallet is not opened while the files are hashed, nor after that fails', async t => {
     t.after(() => withdrawKeys())
     const denied = Promise.withResolvers<void>()
-    const options = await serve(t, '0.8.0', () => {
+    const options = await serve(t, '0.9.0', () => {
       denied.resolve()
       return 'denied'
     })

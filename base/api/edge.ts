@@ -159,20 +159,10 @@ const countryDatabase = v.object({
 })
 export type CountryDatabase = Infer<typeof countryDatabase>
 
-const shortText = v.pipe(v.string(), v.maxLength(100))
 export const hasOutdatedPartner = about(
   v.optional(v.boolean()),
   'A partner is unreachable, refuses the state, or gets none because backups pause.',
 )
-
-export const peerFeatures = v.object({
-  peer: v.string(),
-  address: shortText,
-  version: shortText,
-  features: v.optional(v.pipe(v.array(shortText), v.maxLength(500))),
-  startedAt: v.number(),
-})
-export type PeerFeatures = Infer<typeof peerFeatures>
 
 const edgeStatus = v.object({
   peer: v.string(),
@@ -180,15 +170,7 @@ const edgeStatus = v.object({
   ipv6: about(v.string(), 'Empty if the edge has no IPv6 address.'),
   version: v.string(),
   commit: v.optional(v.string()),
-  features: about(
-    v.optional(texts),
-    'What the edge can do that earlier releases cannot, such as `rules`. Absent up to release 0.5.0.',
-  ),
   startedAt: v.number(),
-  peerFeatures: about(
-    v.optional(v.array(peerFeatures)),
-    'What the other edges of a private network last announced, including those that are offline.',
-  ),
   hasPartners: about(v.optional(v.boolean()), 'Another team keeps copies of sites of this network.'),
   hasOutdatedPartner,
   isWithheld: about(
@@ -287,8 +269,7 @@ const edgeStatus = v.object({
     siteBytesMax: v.optional(v.number()),
     siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
-    opensPrivateCode: about(v.optional(v.boolean()), 'For commands up to release 0.5.0; see `features`.'),
-    enforcesRules: about(v.optional(v.boolean()), 'For commands of release 0.5.0; see `features`.'),
+    siteFormat: about(v.optional(v.number()), 'The newest format of site versions that the edge reads.'),
     holds: about(texts, 'The CIDs whose content is stored completely.'),
   }),
   domains: about(

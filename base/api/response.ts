@@ -41,6 +41,11 @@ export class SentFault extends Fault {
   }
 }
 
+/** The edge lacks the route. */
+export class UnknownRouteFault extends SentFault {}
+
+export const upgradeHint = (edges: string): string => `Upgrade ${edges} to the release of this program.`
+
 /** Throws the Fault that the edge sent, or `edge/failed`. `edge` names the edge in messages. */
 export function readResponse<R extends JsonRoute>(
   route: R,
@@ -62,7 +67,17 @@ export function readResponse<R extends JsonRoute>(
     meaning,
     hint,
   } = sent.success ? sent.output : {}
-  const ownCode = codeOf(route, status, code)
+  if (code === 'http/404' || code === 'http/405')
+    throw new UnknownRouteFault(
+      'edge/failed',
+      edge,
+      `${route.method} ${route.path} is unknown there`,
+      status,
+      {
+        hint: upgradeHint(edge),
+      },
+    )
+  const ownCode = codeOf(status, code)
   throw new SentFault(ownCode, edge, printableText(what), status, {
     meaning: ownCode === code && meaning ? printableText(meaning) : undefined,
     hint: hint && printableText(hint),
@@ -75,9 +90,7 @@ export function reasonIn(text: string): string | undefined {
   return sent.success ? printableText(sent.output.what) : undefined
 }
 
-function codeOf({ refusal = 'access/denied' }: RouteDefinition, status: number, sent: string): FaultCode {
-  // Edges of release 0.2.0 send this code for every refusal.
-  if (sent === 'publish/refused') return refusal
+function codeOf(status: number, sent: string): FaultCode {
   return Object.hasOwn(faultCodes, sent) ? (sent as FaultCode) : (codesByStatus[status] ?? 'edge/failed')
 }
 

@@ -4,7 +4,8 @@ import { createConnection } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { LRUCache } from 'lru-cache'
-import type { RegisteredEdge } from '../api/edge.ts'
+import { edgeApi, type RegisteredEdge } from '../api/edge.ts'
+import { requireRelease } from '../api/release.ts'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
 import { Fault, isFault } from '../fault.ts'
@@ -77,6 +78,7 @@ export async function callEdge<R extends JsonRoute>(
     timeoutMs,
     signal,
   })
+  if (status === 200 && (route as JsonRoute) === edgeApi.status) requireRelease(edge.address, text)
   return readResponse(route, edge.address, status, text)
 }
 

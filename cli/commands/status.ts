@@ -11,7 +11,6 @@ import { checkNetwork } from '../../client/checks/check-network.ts'
 import { isLeftOut } from '../../client/checks/named-edges.ts'
 import { openForChecks } from '../../client/checks/open-for-checks.ts'
 import { hasFailed, verdictOf } from '../../client/checks/verdict.ts'
-import { unsupportedEdges } from '../../client/edges/edge-features.ts'
 import type { EdgeReport } from '../../client/edges/status.ts'
 import type { NetworkOptions } from '../../client/io/find-network.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
@@ -142,11 +141,10 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
       ]
     }),
   )
-  const problems = reports.flatMap(({ edge, status }) =>
-    [...unsupportedEdges([{ edge, status }]), ...(status?.problems ?? [])].map(one => ({
-      ...one,
-      number: edge.number,
-    })),
+  const problems = reports.flatMap(({ edge: { number }, status, tooOld }) =>
+    tooOld
+      ? { what: tooOld.message, hint: tooOld.hint, number }
+      : (status?.problems ?? []).map(one => ({ ...one, number })),
   )
   for (const alike of Map.groupBy(problems, ({ what, hint }) => `${what}\n${hint}`).values()) {
     const { what, hint } = alike[0]!

@@ -29,7 +29,6 @@ export function publishing(command: Command): Command {
     .option(...copiesOption)
     .option(...makePublicOption)
     .option(...weakenOption)
-    .option('--allow-earlier-edges', 'go live even if edges of an earlier release ignore access rules', false)
     .option(...timeoutOption, 120)
     .option(...buyLimitOption)
 }

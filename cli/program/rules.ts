@@ -85,7 +85,6 @@ export function addRules(program: Command): void {
     .optionsGroup('Options:')
     .option('--expires <duration>', 'expire the rule after this time, such as 30m, 2h or 7d', durationMs)
     .option('--note <text>', 'reason for the rule, for `inxt rule list`')
-    .option('--allow-earlier-edges', 'add the rule even if edges of an earlier release ignore it', false)
     .option(...trustOption)
     .option(...skipTrialOption)
     .option(...yesOption)

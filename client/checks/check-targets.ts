@@ -44,9 +44,7 @@ const changesShown = 4
 /** Never asks for a passphrase. */
 export async function checkTargets(source: TargetSource): Promise<Checks> {
   const { chain, reports, site, domain, domains } = source
-  const able = reports.flatMap(({ edge, status }) =>
-    status?.features?.includes('health-checks') ? edge : [],
-  )
+  const able = reports.flatMap(({ edge, status }) => (status === undefined ? [] : edge))
   if (able.length === 0) return [notChecked('health checks', 'no edge reports them')]
   const isWhole = site === undefined && domain === undefined
   try {

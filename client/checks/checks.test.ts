@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import { Fault } from '../../base/fault.ts'
 import { createSignedWorld, worldAt } from '../../resolver/dnssec/testing-signed-internet.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
@@ -101,21 +102,18 @@ test('CAA records are read with their parameters', () => {
 })
 
 /** Edge 1 is the sequencer. `null` stands for an edge that does not answer, and that the others consider down. */
-function reportsOf(
-  ...edges: ({ obstacle?: string; problem?: string; isEarlier?: true } | null)[]
-): EdgeReport[] {
+function reportsOf(...edges: ({ obstacle?: string; problem?: string } | null)[]): EdgeReport[] {
   const serving = edges.flatMap((edge, i) => (edge === null ? [] : `192.0.2.${i + 1}`))
   return edges.map((edge, i) => {
     const address = `192.0.2.${i + 1}`
     const obstacle = edge?.obstacle && { what: edge.obstacle, hint: 'Wait.' }
     const status = edge && {
       address,
-      version: edge.isEarlier ? '0.7.0' : '0.8.0',
       serving,
       domains: { problems: [] },
       members: serving.map(host => ({ host, standing: 'alive' })),
       problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '' }] : [],
-      chain: edge.isEarlier ? {} : { sequencer: '192.0.2.1', obstacle, healthy: true },
+      chain: { sequencer: '192.0.2.1', obstacle, healthy: true },
     }
     return { edge: edgeAt(address), status: (status ?? undefined) as EdgeStatus | undefined }
   })
@@ -133,8 +131,6 @@ test('changes fail exactly if no edge accepts them', () => {
     [[{}, { problem: 'clock' }], '1 of 2 edges can store a new version, and a publication needs 2'],
     [[{ problem: 'disk' }], '0 of 1 edges can store a new version, and a publication needs 1'],
     [[{}, {}, { problem: 'split' }], 'split'],
-    [[null, { isEarlier: true, problem: 'changes' }], 'changes'],
-    [[{ isEarlier: true, problem: 'changes' }, {}], 'changes'],
     [[null], 'no edge accepts changes'],
   ] as const
   for (const [edges, expected] of rows) {
@@ -150,16 +146,15 @@ test('in an open network, a publisher is told how to publish with too few edges'
 })
 
 test('an edge that is too old for this release is named, and one that does not answer is not', () => {
-  const checks = checkEdges(reportsOf({}, { isEarlier: true }, null), false)
-  assert.deepEqual(
-    checks.filter(({ name }) => name === 'release').map(({ what, hint }) => [what, hint]),
-    [
-      [
-        '192.0.2.2 runs release 0.7.0, which is too old for this release',
-        'Upgrade all edges to release 0.8.0 first, one release at a time.',
-      ],
-    ],
-  )
+  const [live, old, silent] = reportsOf({}, null, null)
+  const tooOld = new Fault('edge/failed', '192.0.2.2 is too old', { hint: 'Upgrade it.' })
+  for (const others of [[live!, silent!], []])
+    assert.deepEqual(
+      checkEdges([{ ...old!, tooOld }, ...others], false)
+        .filter(({ name }) => name === 'release')
+        .map(({ what, hint }) => [what, hint]),
+      [['192.0.2.2 is too old', 'Upgrade it.']],
+    )
 })
 
 test('a partner that an edge cannot update is a warning, and a healthy one is none', () => {

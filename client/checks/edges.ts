@@ -3,7 +3,6 @@
 import { type EdgeProblem, type EdgeStatus, isFailing, problemSubjectsMax } from '../../base/api/edge.ts'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { unsupportedEdges } from '../edges/edge-features.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { outdatedPartnerHint } from '../partners/outdated-partner.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
@@ -16,7 +15,7 @@ import { isLeftOut } from './named-edges.ts'
 import { changesFail, summarise, visitorsFail } from './verdict.ts'
 
 /** An edge knows all its certificates, zones and files, of which the visitor's path takes only a sample. */
-const kindsForVisitors = ['certificate', 'signature', 'damage', 'restore']
+const kindsForVisitors = ['certificate', 'signature', 'damage']
 /** Other checks cover these kinds of problems. */
 const coveredKinds = ['changes', 'split', 'edge', 'delegation']
 
@@ -80,10 +79,13 @@ export function checkEdges(
 ): Checks {
   const name = 'edges'
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
+  const tooOld = reports.flatMap(({ tooOld }) =>
+    tooOld ? warning('release', tooOld.message, tooOld.hint) : [],
+  )
   if (silent.length === reports.length) {
     const start = startHint(silent.join(', ') || 'the servers', isDevnet)
     const mayBeLost = !isDevnet && ownAddress === undefined
-    return [visitorsFail(name, 'no edge answers', mayBeLost ? `${start} ${restoreHint}` : start)]
+    return [visitorsFail(name, 'no edge answers', mayBeLost ? `${start} ${restoreHint}` : start), ...tooOld]
   }
   const results = statusesOf(reports).flatMap((status, _, all) => {
     const problems = status.problems?.filter(
@@ -97,7 +99,6 @@ export function checkEdges(
     silent.length === 0
       ? ok(name, answering)
       : warning(name, `${answering}; not ${silent.slice(0, 8).join(', ')}`, startHint(silent[0]!, isDevnet))
-  const tooOld = unsupportedEdges(reports).map(({ what, hint }) => warning('release', what, hint))
   const countries = checkCountryDatabases(statusesOf(reports).filter(({ address }) => address !== ownAddress))
   const partners = statusesOf(reports).some(status => status.hasOutdatedPartner)
     ? [warning('partner', 'a partner cannot be updated, so it has an older state', outdatedPartnerHint)]
@@ -165,9 +166,7 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
   if (split !== undefined) return split
   const obstacleAt = (status: EdgeStatus): Obstacle | undefined => {
     const { sequencer, obstacle } = status.chain
-    // Edges of release 0.3.0 name only an obstacle that has lasted.
-    if (sequencer === undefined) return problemOf(status, 'changes')
-    if (obstacle !== undefined) return obstacle
+    if (obstacle !== undefined || sequencer === undefined) return obstacle
     // An edge's request to a dead sequencer times out only after membership has detected the failure.
     const isAlive = status.members.some(({ host, standing }) => host === sequencer && standing === 'alive')
     const own = live.find(({ address }) => address === sequencer)

@@ -6,7 +6,6 @@ import { delay, realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import { readFeatures } from '../edges/edge-features.ts'
 
 /** Data may exist only on the leaving edge. The hint names --discard-copies. */
 export class OnlyCopyFault extends Fault {}
@@ -97,9 +96,6 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
 
 /** Waits until other edges have fetched the zones of the leaving one. Faults as `awaitSharedValues`. */
 export async function awaitSharedZones(leaving: StoringEdge, patienceMs = 60_000): Promise<void> {
-  // An edge before release 0.7.0 lacks the route, and must still be able to leave.
-  const [report] = await readFeatures([leaving])
-  if (report?.status && !report.status.features?.includes('zone-hand-over')) return
   const read = () =>
     callEdge(leaving, peerApi.unsharedZones, { timeoutMs: comparisonMs, waitsIfLimited: true })
   let unshared = await read()

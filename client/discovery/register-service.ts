@@ -4,12 +4,11 @@ import { isIP } from 'node:net'
 import { Fault } from '../../base/fault.ts'
 import { addressTowards } from '../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../base/ip-address.ts'
-import { earlierServiceCheckPattern, registrationKey } from '../../overlay/records/dns-sd-registration.ts'
+import { registrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { ServiceEntry } from '../../services/discovery/api.ts'
 import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
 import type { TargetHealth } from '../../services/health/api/health.ts'
 import { probeServer } from '../../services/health/io/probe-server.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { refuseEmpty } from '../operations/optional-lists.ts'
@@ -62,7 +61,6 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
   const hosts = await hostsFor(request.hosts ?? [], nearest.edge, nearest.answer.client)
   const { check, note } = await checkFor(request, hosts[0]!, kind)
   const isScript = check.startsWith(scriptPrefix)
-  if (!isScript && !earlierServiceCheckPattern.test(check)) await requireCurrentEdges(edges)
   const keeps = request.keep || isScript
   // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
   // If edges run the check, a machine that cannot reach its own public address must not remove the service.

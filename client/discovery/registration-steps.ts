@@ -6,7 +6,6 @@ import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
 import { domainBelow } from '../../services/discovery/instance.ts'
-import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import { refuseEmpty } from '../operations/optional-lists.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
@@ -56,7 +55,6 @@ export async function openFor(request: Omit<OfferRequest, 'port'>): Promise<Open
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
   if (allow !== undefined) await refusePrivateIfOpen(network)
-  if (allow !== undefined) await warnOfOutdatedEdges(request, 'The service may be public there.')
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }
 

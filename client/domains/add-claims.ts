@@ -12,8 +12,6 @@ import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { listMax } from '../../registry-contract/names/team-change.ts'
 import { deniedByTeam } from '../access/rights.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
-import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { ownSites } from '../names/own-sites.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf, type SignedRequest } from '../operations/signed-request.ts'
@@ -65,7 +63,6 @@ export class ClaimAdder {
   async requireSupport(site?: string): Promise<string | undefined> {
     const chain = this.#chain
     if (chain.addresses.builtIn === undefined) {
-      await requireCurrentEdges(chain.edges)
       return site === undefined ? lastingName(chain, this.wallet.address) : labelOf(site)
     }
     if (this.team?.rosterOf() === undefined) {
@@ -78,7 +75,6 @@ export class ClaimAdder {
       )
     }
     if (site !== undefined) throw new Fault('input/invalid', '--for is for open networks')
-    await requireCurrentEdges(await edgesInRegistry(chain))
     return undefined
   }
 
@@ -88,12 +84,6 @@ export class ClaimAdder {
     const change = { kind: 'domainsAdded' as const, domains: [domain] }
     const refusal = this.team && changeRefusal(this.team, address, address, change, Date.now())
     if (refusal !== undefined) throw deniedByTeam(refusal, this.team!.rosterOf(), address)
-  }
-
-  /** An outdated edge would not answer for a zone that returns to another owner. Faults: edge/failed, chain/*. */
-  async requireRestorable(released: ReleasedZone | undefined): Promise<void> {
-    if (this.#otherOwnerOf(released) !== undefined)
-      await requireCurrentEdges(await edgesInRegistry(this.#chain))
   }
 
   /**

@@ -104,7 +104,6 @@ export class Addition {
     // An existing claim keeps its rules: it ends with its TXT record or delegation, and may show any site of the team.
     const isNew = site.before === undefined && team !== undefined
     const released = isNew ? await findReleasedZone(this.#chain, request.network, team, domain) : undefined
-    await adder.requireRestorable(released)
     const check = async (): Promise<true> => {
       adder.requireRight(domain)
       if (!released?.claim.isAdded) await adder.requireSupport()

@@ -8,7 +8,6 @@ import type { Change, LogId, Write } from '../../resolver/changes/change.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { addressKinds } from '../../resolver/changes/record-sets.ts'
 import { domainApi, type PreparedHost } from '../../services/domains/api/domains.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { createSteps, type OnProgress } from '../operations/progress.ts'
 
 /** Longer than one order. Each new certificate starts it again. */
@@ -75,7 +74,6 @@ async function prepareAtAny(edges: readonly EdgeEndpoint[], { domain, owner }: L
       failure = error
     }
   }
-  await requireCurrentEdges(edges)
   throw failure
 }
 

@@ -14,7 +14,6 @@ import { repeatedPolicies, requireLegiblePolicies } from '../../resolver/changes
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { signerAddress } from '../operations/signed-request.ts'
@@ -117,7 +116,6 @@ export async function removeRecord(
   const site = impliedTypes.includes(type) ? await impliedSiteAt(session, name) : undefined
   if (site !== undefined && type !== 'SITE') throw impliedAddresses(session.domain, name, type, site)
   const isImplied = site !== undefined && (all[0] ?? site) === site
-  if (isImplied) await requireCurrentEdges(session.network.edges)
   const change = await carryOut(session, 'remove', request, draft => {
     if (isImplied) begin(draft)
     if (isImplied && removeImpliedRecord(draft, name)) return
@@ -246,10 +244,9 @@ async function requireServable(
   set: RecordSet,
   request: ChangeRequest,
 ): Promise<void> {
-  const { data, family } = set.entries[0]!
+  const { data } = set.entries[0]!
   if (set.type === 'SITE') await requireOwnSite(session, data)
   if (set.type === 'SITE' && request.dryRun) await requireRightToSite(session, set, request)
-  if (family !== undefined) await requireCurrentEdges(session.network.edges)
 }
 
 /** In a dry run, checks the change as the edges would, if a wallet identifies the signer. Fault access/denied. */

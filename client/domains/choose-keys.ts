@@ -7,7 +7,6 @@ import { may } from '../../registry-contract/names/rights.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { hasKeyFiles } from '../../resolver/dnssec/io/key-folder.ts'
 import type { Keyring } from '../../resolver/dnssec/keyring.ts'
-import { outdatedEdges, readFeatures } from '../edges/edge-features.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
 import { hasKeysAtHand, missingKeys, requireNoOtherKeys } from './known-keys.ts'
@@ -126,14 +125,13 @@ const obstacles = new WeakMap<OpenChain, Promise<Fault | undefined>>()
 
 async function obstacleForTeam(session: DomainSession): Promise<Fault | undefined> {
   const chain = await session.chain()
-  const { log, answering } = session.zone
+  const { log } = session.zone
   const find = async (): Promise<Fault | undefined> => {
     if (chain.addresses.builtIn === undefined || (await teamOf(chain, log.id.owner)).rosterOf() === undefined)
       return new Fault('input/invalid', 'only the team of a private network can keep DNSSEC keys', {
         hint: 'Run `inxt domain dns sign DOMAIN` on your own computer, which then keeps them.',
       })
-    const outdated = outdatedEdges(await readFeatures(answering))
-    return outdated && new Fault('edge/failed', outdated.what, { hint: outdated.hint })
+    return undefined
   }
   if (!obstacles.has(chain)) obstacles.set(chain, find())
   return obstacles.get(chain)

@@ -3,7 +3,6 @@
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
-import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
 import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import { labelOf } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -57,7 +56,6 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const finished = earlier && call && (await finishedSteps(chain, request.network, earlier, label))
   if (released?.sets?.length) request.onWarning?.(`${domain} has the records that it had before its release.`)
   if (finished?.warning !== undefined) request.onWarning?.(finished.warning)
-  await warnOfOutdatedEdges(request, 'The name servers of the domain may not resolve.')
   const servers = await nameServersToEnter(chain, claim, edges)
   return {
     claim,

@@ -6,7 +6,6 @@ import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contr
 import { type QueriesResponse, type QueryTotals, queriesApi } from '../../services/usage/api/queries.ts'
 import { detailDaysMax, lastDays } from '../../services/usage/api/usage.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import { openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
 import { collectFigures, type MissingEdge, requireDays } from '../usage/edge-figures.ts'
@@ -152,9 +151,8 @@ async function askEdges<Figures>(
     edge => ask(edge, authorization),
     isPossible,
   )
-  if (fault === undefined) return { answers, missingEdges }
-  await requireCurrentEdges(edges)
-  throw fault
+  if (fault !== undefined) throw fault
+  return { answers, missingEdges }
 }
 
 const isPlausible = ({ queries, missing }: QueryTotals): boolean => missing <= queries

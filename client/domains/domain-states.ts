@@ -8,7 +8,6 @@ import {
   domainStateApi,
   statesPerRequestMax,
 } from '../../services/domains/api/domain-states.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 
 export type { DomainState }
 
@@ -44,7 +43,6 @@ async function askInTurn(
     )
     if (answer !== undefined) return answer.states
   }
-  await requireCurrentEdges(edges)
   throw new Fault('net/unreachable', 'no edge reports the state of the domains', {
     hint: '`inxt status` shows which edges answer.',
   })

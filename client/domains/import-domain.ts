@@ -15,7 +15,6 @@ import { type RecordSet, typedName } from '../../resolver/changes/record-sets.ts
 import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { readRights } from '../access/rights.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import { RuleFiles } from '../proxy/origin-settings.ts'
 import { readLiveVersion } from '../publish/read-live-version.ts'
@@ -173,8 +172,6 @@ export async function reviewImport(
   isExact = false,
 ): Promise<ImportReview> {
   const { zone, domain } = session
-  if (imported.sets.some(({ entries }) => entries.some(({ family }) => family)))
-    await requireCurrentEdges(session.network.edges)
   const planned = await planFor(session, imported, request, isExact)
   const draft = new Draft(zone.log)
   planned.edit(draft)

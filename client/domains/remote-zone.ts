@@ -21,7 +21,7 @@ import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { zoneSettings } from '../../config/zone-settings.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
-import { addsNewCheck, type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
+import { type Change, type LogId, readChange, stampOf } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog, type IsOwner } from '../../resolver/changes/change-log.ts'
 import { isLogLong, isZoneSmall } from '../../resolver/changes/compaction.ts'
@@ -30,7 +30,6 @@ import { isProved, logOfExcerpt, logOfProof } from '../../resolver/changes/excer
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import type { SignedChange } from '../../resolver/changes/signed-change.ts'
 import { domainApi } from '../../services/domains/api/domains.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import type { OnProgress } from '../operations/progress.ts'
 import { outdatedPartnerWarning } from '../partners/outdated-partner.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
@@ -160,7 +159,7 @@ export class RemoteZone {
     if (found === undefined) return false
     const { answers, failures } = found
     const [first] = answers.values()
-    if (first === undefined) throw await readFailure(this.#edges, failures)
+    if (first === undefined) throw readFailure(failures)
     try {
       this.#log = logOfExcerpt(id, first.changes, first.count)
     } catch (error) {
@@ -202,7 +201,7 @@ export class RemoteZone {
         throw error
       }
     })
-    if (held.size === 0) throw await readFailure(this.#edges, failures)
+    if (held.size === 0) throw readFailure(failures)
     for (const download of downloads)
       if (!held.has(download.edge)) await this.#requireKnown(download, readOwners)
     this.#held = held
@@ -359,8 +358,6 @@ export class RemoteZone {
       if (author.by === 'owner' && this.#isToCompact(draft)) draft.extras.isComplete = true
       const bodies = runToEnd(draft.bodies({ author, note, date: Date.now(), abandoned }))
       if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
-      if (bodies.some(body => body.includes('"fullCheck"')) && draft.writes().some(addsNewCheck))
-        await requireCurrentEdges(this.#edges)
       if (bodies.length > 1) this.#requireRoom(bodies)
       for (const body of bodies) {
         const change = readChange(await draft.signBody(body, author))
@@ -565,10 +562,9 @@ const tooFew = (what: string): Fault =>
     terminalHint: '--copies 1 continues without them.',
   })
 
-async function readFailure(edges: readonly EdgeEndpoint[], failures: readonly Fault[]): Promise<Fault> {
+function readFailure(failures: readonly Fault[]): Fault {
   const telling = failures.find(failure => !isEdgeFailure(failure))
   if (telling !== undefined) return telling
   const invalid = failures.find(({ code }) => code === 'edge/failed')
-  if (invalid !== undefined) await requireCurrentEdges(edges)
   return invalid ?? failures[0] ?? new Fault('net/unreachable', 'the network has no edges')
 }

@@ -1,6 +1,7 @@
 // The state of a network as its edges report it.
 
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../base/api/edge.ts'
+import { TooOldFault } from '../../base/api/release.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -11,6 +12,8 @@ export interface EdgeReport {
   readonly edge: NetworkEdge
   /** Undefined if the edge did not answer. */
   readonly status: EdgeStatus | undefined
+  /** Set if the answer was refused because of the edge's release. */
+  readonly tooOld?: Fault | undefined
 }
 
 const timeoutMs = 3000
@@ -48,7 +51,7 @@ export async function edgeReports<Edge extends EdgeEndpoint = NetworkEdge>({
   edges,
 }: {
   readonly edges: readonly Edge[]
-}): Promise<{ readonly edge: Edge; readonly status: EdgeStatus | undefined }[]> {
+}): Promise<(Omit<EdgeReport, 'edge'> & { readonly edge: Edge })[]> {
   const beganAt = realClock.now()
   const pending = new Map(edges.map(edge => [edge, new AbortController()]))
   const answers: EdgeStatus[] = []
@@ -57,7 +60,11 @@ export async function edgeReports<Edge extends EdgeEndpoint = NetworkEdge>({
     isDead(address, answers) && (answers.length > 1 || standingAt(answers[0]!, address).length > 0)
   let cancel = (): void => {}
   const ask = async ([edge, { signal }]: [Edge, AbortController]) => {
-    const status = await callEdge(edge, edgeApi.status, { timeoutMs, signal }).catch(() => undefined)
+    let tooOld: Fault | undefined
+    const status = await callEdge(edge, edgeApi.status, { timeoutMs, signal }).catch(error => {
+      if (error instanceof TooOldFault) tooOld = error
+      return undefined
+    })
     pending.delete(edge)
     if (status !== undefined) answers.push(status)
     cancel()
@@ -65,9 +72,14 @@ export async function edgeReports<Edge extends EdgeEndpoint = NetworkEdge>({
       cancel = realClock.after(Math.max(deadMsMin, realClock.now() - beganAt), () => {
         for (const request of pending.values()) request.abort()
       })
-    return { edge, status }
+    return { edge, status, ...(tooOld && { tooOld }) }
   }
   return await Promise.all([...pending].map(ask))
+}
+
+/** An edge that does not answer is not counted. Fault edge/failed. */
+export async function refuseTooOld(edges: readonly EdgeEndpoint[]): Promise<void> {
+  for (const { tooOld } of await edgeReports({ edges })) if (tooOld) throw tooOld
 }
 
 /** Returns the edge that reports its status first, or undefined if none does. */
@@ -91,12 +103,15 @@ export async function liveEdges(network: Pick<Network, 'edges'>): Promise<readon
 
 /**
  * Returns the edges that answered, without those that have a wrong clock or an old chain. Those that refuse uploads
- * come last, after those that are slow or out of DNS. Throws Fault net/unreachable if none answered.
+ * come last, after those that are slow or out of DNS. Faults: net/unreachable, edge/failed.
  */
 export function requireLive(
   reports: readonly EdgeReport[],
 ): (EdgeReport & { readonly status: EdgeStatus })[] {
   const live = reports.flatMap(({ edge, status }) => (status === undefined ? [] : [{ edge, status }]))
+  const tooOld = reports.find(report => report.tooOld)?.tooOld
+  // On an open network, one operator must not stop all others.
+  if (tooOld && live.every(({ status }) => status.chain.sequencer !== undefined)) throw tooOld
   const has = (kind: ProblemKind, { status }: (typeof live)[number]): boolean => hasProblem(status, kind)
   const fit = live.filter(report => !has('clock', report) && !report.status.chain.isOld)
   const refusesUploads = (report: (typeof live)[number]) =>

@@ -7,7 +7,6 @@ import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeCall } from '../../base/io/edge-client.ts'
 import { type ObjectMetadata, objectsApi, putBytesMax } from '../../services/functions/api/objects.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import type { ValueAccess } from '../key-value/site-values.ts'
 
 export type ListedObjects = ResponseOf<typeof objectsApi.list>
@@ -53,17 +52,13 @@ export class SiteBucket {
         'bytes/too-large',
         `an upload can have at most ${putBytesMax} bytes, not ${bytes.length}`,
       )
-    const { contentType, ...httpFields } = metadata.httpFields ?? {}
+    const contentType = metadata.httpFields?.contentType
     const head = utf8(JSON.stringify({ ...this.#bucket, key, contentType, ...metadata }))
-    const { hasMetadata } = await this.#ask(objectsApi.put, {
+    await this.#ask(objectsApi.put, {
       query: { headBytes: head.length, sizeBytes: bytes.length },
       body: concatBytes([head, bytes]),
       timeoutMs: timeoutMs + Math.ceil(bytes.length / bytesPerMsMin),
     })
-    if (hasMetadata || (Object.keys(httpFields).length === 0 && !metadata.customFields?.length)) return
-    const meaning = `${key} was stored without its metadata, so it has to be uploaded again.`
-    await requireCurrentEdges(this.#access.edges, { meaning })
-    throw new Fault('edge/failed', `an edge did not confirm the metadata of ${key}`, { meaning })
   }
 
   async delete(key: string): Promise<void> {

@@ -7,7 +7,6 @@ import { allSites, type GrantHolder, healthRoot } from '../../registry-contract/
 import { healthApi, type TargetHealth } from '../../services/health/api/health.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
 
 export interface HealthFilter {
@@ -70,11 +69,5 @@ async function askEdges(
   ask: (edge: EdgeEndpoint) => Promise<{ readonly targets: readonly TargetHealth[] }>,
 ): Promise<readonly TargetHealth[]> {
   const isPassedOver = (error: unknown): boolean => isEdgeFailure(error) || !isFault(error, 'access/denied')
-  try {
-    return (await askInTurn(edges, ask, isPassedOver)).targets
-  } catch (error) {
-    if (!isFault(error) || error.code === 'access/denied') throw error
-    await requireCurrentEdges(edges)
-    throw error
-  }
+  return (await askInTurn(edges, ask, isPassedOver)).targets
 }

@@ -5,7 +5,6 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { healthApi, type TargetHealth } from '../../services/health/api/health.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { ownSites } from '../names/own-sites.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
@@ -80,7 +79,6 @@ export async function surveyHealth({ wallet, edges, holder }: HealthWay) {
     )
   const answers = (await Promise.all(edges.slice(0, edgesMax).map(ask))).flat()
   if (answers[0] === undefined) {
-    await requireCurrentEdges(edges.slice(0, edgesMax))
     throw faults[0] ?? new Fault('net/unreachable', 'no edge of this network is known')
   }
   // An edge that has just started lacks targets or their results.

@@ -38,7 +38,6 @@ import {
   servicesFile,
 } from '../../services/hosting/sealed-services.ts'
 import { refuseEarly } from '../access/refuse-early.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { type GateOptions, passGate } from '../gate/gate.ts'
 import { flawOf } from '../gate/lost-protection.ts'
 import { addressesOf } from '../network/network-profile.ts'
@@ -215,8 +214,6 @@ class Deployment {
     const all = trustedMachines(await findMachines(network, least, near, isPrivate), this.#request)
     const candidates = this.#candidates(all)
     const machines = chooseMachines(candidates, least, compose)
-    const edges = network.edges.filter(({ address }) => machines.some(({ edge }) => edge === address))
-    await requireCurrentEdges(edges, { code: 'app/failed' })
     const terms = termsOf(machines, compose)
     const needs = needsWith(terms)
     chooseMachines(candidates, needs, compose)

@@ -14,7 +14,6 @@ import {
 import { refuseEarly } from '../access/refuse-early.ts'
 import type { Signer } from '../access/signed-grant.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import type { Network } from '../network/network-profile.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf, withWallet } from '../operations/signed-request.ts'
@@ -75,7 +74,7 @@ export async function orderServices(
 ): Promise<OrderResult> {
   const { network, chain, wallet, name, service = '' } = request
   const { root, machines } = await readApplication(network, name)
-  await refuseUnable(action, request, machines)
+  refuseUnable(action, request.name, machines)
   const earlier = machines.flatMap(({ services = [] }) => services.map(({ orderedAt = 0 }) => orderedAt + 1))
   const terms = { root, service, action, at: Math.max(Date.now(), ...earlier) }
   const signature = await wallet.sign(orderText(networkIdOf(chain.addresses), name, terms))
@@ -85,12 +84,7 @@ export async function orderServices(
   return untilFollowed(terms, request)
 }
 
-/** A standby machine that knows no orders would start a stopped application. */
-async function refuseUnable(
-  action: ServiceOrder['action'],
-  { network, name }: OrderRequest,
-  machines: readonly Machine[],
-): Promise<void> {
+function refuseUnable(action: ServiceOrder['action'], name: string, machines: readonly Machine[]): void {
   // An edge that returns cannot tell whether its containers began before the order.
   if (action === 'restart' && isUnseen(machines))
     throw new Fault('app/failed', `no reachable machine runs ${name}, so nothing was restarted`, {
@@ -103,8 +97,6 @@ async function refuseUnable(
       throw new Fault('app/failed', `${edge} is a cluster, which cannot ${action} the services of ${name}`, {
         hint: `\`inxt app deploy\` restarts all services, and \`inxt app remove ${name}\` stops them.`,
       })
-  const edges = network.edges.filter(({ address }) => involved.some(({ edge }) => edge === address))
-  await requireCurrentEdges(edges, { code: 'app/failed' })
 }
 
 /** Whether only a machine that does not answer can have the containers. */

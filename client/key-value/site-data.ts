@@ -12,7 +12,7 @@ import type { DatabaseAccess } from '../../services/key-value/api/database-reque
 import { listedKeysMax } from '../../services/key-value/api/values.ts'
 import { requireRight } from '../access/rights.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { readFeatures, requireFeature } from '../edges/edge-features.ts'
+import { edgeReports } from '../edges/status.ts'
 import { readBucketFolder } from '../functions/bucket-folder.ts'
 import { type ListedObjects, SiteBucket } from '../functions/site-bucket.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
@@ -165,12 +165,10 @@ export function homeEdge(
   request: Omit<ValueRequest, 'key'> & { readonly edge?: string | undefined },
 ): Promise<HomeEdge> {
   const find = async (access: ValueAccess): Promise<HomeEdge> => {
-    const isAdmitted = ({ address }: { address: string }) =>
-      access.edges.some(edge => edge.address === address)
-    requireFeature(await readFeatures(request.network.edges.filter(isAdmitted)), 'home-edge')
     const found = await new SiteValues(access).home(request.edge)
     if (found.leaders.every(edge => edge === found.home)) return found
-    const [home] = await readFeatures(request.network.edges.filter(({ address }) => address === found.home))
+    const edges = request.network.edges.filter(({ address }) => address === found.home)
+    const [home] = await edgeReports({ edges })
     return { ...found, isSilent: home !== undefined && home.status === undefined }
   }
   return withAccess(request, find, request.edge === undefined ? {} : undefined)

@@ -20,7 +20,6 @@ import {
 } from '../../registry-contract/signed/access-rules.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
 import { requireRight, scopesOf } from '../access/rights.ts'
-import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -105,8 +104,6 @@ export async function createDeployKey(request: DeployKeyRequest): Promise<NewDep
   }
   const change = await carryOut(chain, wallet, steps, request)
   if (before !== undefined && before !== address) await warnOfSource(chain, name, request.onWarning)
-  if (scopes.length < allScopes.length)
-    await warnOfOutdatedEdges(request, 'The key may have every scope there.')
   return { address, scopes, ...change }
 }
 

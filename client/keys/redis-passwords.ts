@@ -8,7 +8,6 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { encodePassword, passwordText } from '../../registry-contract/signed/redis-password.ts'
 import { requireRight } from '../access/rights.ts'
-import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
 import { readAdmission } from '../edges/edges-of-site.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import { PrivateEdges, type ProvenEdge } from '../io/private-edges.ts'
@@ -117,7 +116,6 @@ export async function revokeRedisAccess(
     await requireRight(chain, wallet.address, 'manage', name)
     const { generation, call } = await nextGeneration(chain, name, generationKey)
     await sendWithConsent(request, wallet, `revoke all Redis passwords of ${name}`, call)
-    await warnOfOutdatedEdges(request, 'The passwords may work there until they expire.')
     return { generation }
   })
 }

@@ -1,6 +1,5 @@
 // Invites, adds, lists and removes the partners of a private network, and takes newer copies back after a restore.
 
-import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
@@ -16,7 +15,6 @@ import { changeZone, tryChange } from '../domains/change-zone.ts'
 import { openDomain } from '../domains/domain-session.ts'
 import type { Edit } from '../domains/remote-zone.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { edgesInRegistry, listClaims } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { formatOf, receiverUrl } from '../notifications/notifications.ts'
@@ -124,7 +122,7 @@ const firstCopiesMs = 45_000
 export function invitePartner(request: InvitePartnerRequest): Promise<PartnerInvitation> {
   const { diskBytes = usualQuota.diskBytes, trafficBytes = usualQuota.trafficBytes } = request
   const body = { quota: { diskBytes, trafficBytes } }
-  return withEdges(request, true, ask =>
+  return withEdges(request, ask =>
     ask((edge, signed) => callEdge(edge, partnerApi.invite, { ...signed, body })),
   )
 }
@@ -143,7 +141,7 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
   if (body.partner.startsWith(partnerInvitationPrefix))
     await requireConsent(request, [...partnerTrust, ...later], 'Trust this partner with your visitors?')
   else await requireConsent(request, [rulesNotice, ...later], 'Change what this partner gets?')
-  return await withEdges(request, true, async (ask, chain) => {
+  return await withEdges(request, async (ask, chain) => {
     const added = await ask((edge, signed) => callEdge(edge, partnerApi.add, { ...signed, body }))
     const zones = added.copies.filter(({ kind }) => kind === 'zone')
     const uncopied = zones.filter(({ state }) => state === 'behind').map(({ name }) => name)
@@ -188,14 +186,14 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
 
 export async function partnersOf(chain: OpenChain, wallet: Wallet): Promise<readonly PartnerState[]> {
   const list = (ask: Ask) => ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
-  return (await withEdgesOf(chain, wallet, false, list)).partners
+  return (await withEdgesOf(chain, wallet, list)).partners
 }
 
 /** Returns the key of the backups at a partner. The first call begins the daily backups. Faults as `invitePartner`. */
 export function readRecoveryKey(request: RecoveryKeyRequest): Promise<RecoveryKey> {
   const body = { partner: request.partner, replace: request.replace }
   const read = (discard: boolean) =>
-    withEdges(request, false, ask =>
+    withEdges(request, ask =>
       ask((edge, signed) =>
         callEdge(edge, partnerApi.recoveryKey, { ...signed, body: { ...body, discard } }),
       ),
@@ -211,7 +209,7 @@ export function readRecoveryKey(request: RecoveryKeyRequest): Promise<RecoveryKe
 export function setPartnerQuota(request: PartnerQuotaRequest): Promise<ChangedPartner> {
   const { partner, diskBytes, trafficBytes } = request
   const body = { partner, quota: { diskBytes, trafficBytes } }
-  return withEdges(request, false, async ask => {
+  return withEdges(request, async ask => {
     const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
     const changed = await ask((edge, signed) => callEdge(edge, partnerApi.setQuota, { ...signed, body }))
     const before = partners.find(({ id, role }) => id === changed.id && role === 'host')
@@ -222,7 +220,7 @@ export function setPartnerQuota(request: PartnerQuotaRequest): Promise<ChangedPa
 /** Ends a partnership from either side, or revokes an invitation. `ask` must agree. Faults as `invitePartner`. */
 export function removePartner(request: PartnerRequest): Promise<PartnerState> {
   const { partner } = request
-  return withEdges(request, false, async ask => {
+  return withEdges(request, async ask => {
     const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
     const found = partnerToRemove(partners, partner)
     // Anything else is unknown, which the edge reports, or has been removed already.
@@ -240,7 +238,7 @@ export function removePartner(request: PartnerRequest): Promise<PartnerState> {
  * as `invitePartner`.
  */
 export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
-  return withEdges(request, false, async (ask, chain) => {
+  return withEdges(request, async (ask, chain) => {
     const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
     const found = partners.find(
       ({ id, name, role, state }) =>
@@ -344,19 +342,13 @@ async function requireConsent(
     throw new Fault('input/declined', 'Nothing was changed.')
 }
 
-/** Any edge may come to talk to the partners, so `needsAll` refuses a network with an earlier release. */
-function withEdges<T>(
-  request: SignedRequest,
-  needsAll: boolean,
-  use: (ask: Ask, chain: OpenChain) => Promise<T>,
-): Promise<T> {
-  return withWallet(request, (chain, wallet) => withEdgesOf(chain, wallet, needsAll, use))
+function withEdges<T>(request: SignedRequest, use: (ask: Ask, chain: OpenChain) => Promise<T>): Promise<T> {
+  return withWallet(request, (chain, wallet) => withEdgesOf(chain, wallet, use))
 }
 
 async function withEdgesOf<T>(
   chain: OpenChain,
   wallet: Wallet,
-  needsAll: boolean,
   use: (ask: Ask, chain: OpenChain) => Promise<T>,
 ): Promise<T> {
   if (!isPrivateNetwork(chain.addresses))
@@ -367,13 +359,7 @@ async function withEdgesOf<T>(
   const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
   const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
   const edges = await edgesInRegistry(chain)
-  if (needsAll) await requireCurrentEdges(edges)
   const ask: Ask = call =>
-    askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs })).catch(
-      async error => {
-        if (isEdgeFailure(error)) await requireCurrentEdges(edges)
-        throw error
-      },
-    )
+    askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs }))
   return await use(ask, chain)
 }

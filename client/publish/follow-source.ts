@@ -14,7 +14,6 @@ import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
 import { PinningKey, permitText, pinSource } from '../../registry-contract/signed/pinning-key.ts'
 import { type FollowingState, followingApi } from '../../services/ipfs/api/following.ts'
 import { agreedVersion } from '../../services/ipfs/io/agreed-version.ts'
-import { refuseOutdated } from '../edges/edge-features.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { registrationWaiter } from './await-registration.ts'
@@ -99,7 +98,6 @@ async function own(session: Session, request: FollowRequest, source: string): Pr
   const { name, makePublic } = request
   const { account, edges, confirm, steps } = session
   const contenthash = sourceContenthash(source)
-  if (account.chain.addresses.builtIn !== undefined) refuseOutdated(session.reports)
   await keepEncrypted(account.chain, edges, {
     name,
     version: plainVersion,

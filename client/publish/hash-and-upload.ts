@@ -21,7 +21,6 @@ import { createSteps } from '../operations/progress.ts'
 import { confirmWeakening, describePublicFiles } from '../rules/keep-protection.ts'
 import { readProtectedPaths } from '../rules/public-files.ts'
 import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
-import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
@@ -35,6 +34,7 @@ import {
 import { readLiveRedirects } from './read-live-version.ts'
 import { localTree } from './read-local-folder.ts'
 import { requireNotReserved } from './reserved-labels.ts'
+import { requireReadable } from './site-format.ts'
 import { copiesCheck, type StoredSite } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import type { VersionSource } from './version-notes.ts'
@@ -120,7 +120,7 @@ export async function prepareUpload(
   })
   const session = stack.use(await openSession(request, name, preparing))
   const imported = await importing
-  if (isLive) await checkReleases(session, imported.root, request.allowEarlierEdges)
+  if (isLive) await requireReadable(session, imported.root, request)
   const summary = summaryOf(name, imported)
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)

@@ -5,7 +5,6 @@ import { createGuard } from '../../base/io/public-address.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
 import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
-import { refuseOutdated } from '../edges/edge-features.ts'
 import { edgeReports, requireLive } from '../edges/status.ts'
 import { type DagSource, download, openCar } from '../io/ipfs-source.ts'
 import type { Network } from '../network/network-profile.ts'
@@ -71,7 +70,6 @@ async function fetchSite(
   }
   const live = requireLive(await edgeReports(network))
   const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? 0))
-  if (bytesMax === 0) refuseOutdated(live)
   const guard = createGuard({
     allowed: providerNetwork.flatMap(text => text.split(',')),
     isOurs: () => false,

@@ -21,7 +21,6 @@ import { readProtectedPaths } from '../rules/public-files.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
-import { checkReleases } from './earlier-edges.ts'
 import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
 import { cidOf, contenthashOf } from './point-name.ts'
@@ -29,6 +28,7 @@ import { confirmPreviewBuild } from './preview-build.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { readLiveRedirects } from './read-live-version.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
+import { requireReadable } from './site-format.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesCheck, type StoredSite, storeCopies } from './store-copies.ts'
 import { confirmLaterVersion, type UndoOptions } from './undo.ts'
@@ -85,7 +85,7 @@ export async function switchVersion(
   const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
-  await checkReleases(session, cid, request.allowEarlierEdges)
+  await requireReadable(session, cid, request)
   const { builtFor } = (await listPreviews()).find(preview => preview.cid === root) ?? {}
   // A rollback can name a preview too. A plain one may have the same files as an earlier version.
   if (!isReturn || (builtFor ?? previews) !== previews)

@@ -10,7 +10,6 @@ import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { readRights, type SiteRights } from '../access/rights.ts'
 import { findUnnamed } from '../checks/named-edges.ts'
-import { outdatedEdges } from '../edges/edge-features.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../edges/status.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
 import { actAsMember } from '../io/as-member.ts'
@@ -69,8 +68,6 @@ export interface SessionOptions extends AsksFirst, Pick<TrustChoice, 'edges'> {
   readonly makePublic?: boolean | undefined
   /** Take the site's earlier versions offline, and delete their files. */
   readonly dropEarlier?: boolean | undefined
-  /** Go live even if edges are too old for this release, and may ignore the version's access rules. */
-  readonly allowEarlierEdges?: boolean | undefined
   /** Go live without a smoke test. */
   readonly skipTrial?: boolean | undefined
 }
@@ -91,8 +88,6 @@ export interface LiveVersion extends Receipts {
   readonly versionUrls: readonly string[]
   /** Whether the URLs of earlier versions were disabled: on request, or because they lack a guard of this one. */
   readonly droppedEarlier: boolean
-  /** Addresses of edges that are too old for this release, and may ignore this version's `_proxy.json`. */
-  readonly edgesWithoutRules: readonly string[]
 }
 
 const defaultDeadlineMs = 120_000
@@ -351,7 +346,6 @@ export class Session implements Delivery, AsyncDisposable {
       urls: siteUrls(host, live),
       versionUrls: ownHost === undefined ? [] : siteUrls(ownHost, kept.edges),
       droppedEarlier: kept.droppedEarlier,
-      edgesWithoutRules: outdatedEdges(this.reports)?.addresses ?? [],
     }
   }
 

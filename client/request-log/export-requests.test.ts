@@ -22,7 +22,6 @@ const silent = new Fault('net/unreachable', 'no answer')
 function edge(address: string, pages: (number[] | Fault)[], more: Partial<ExportedPage> = {}): EdgePages {
   return {
     address,
-    explain: async () => (address === 'old' ? 'old runs release 0.5.0' : undefined),
     async read(cursor = '0') {
       const page = pages[Number(cursor)]!
       if (page instanceof Fault) throw page
@@ -63,7 +62,6 @@ test('an export that lacks requests is never called complete', async () => {
   const cases: [EdgePages, RegExp, number?][] = [
     [edge('b', [silent]), /requests at b are missing: no answer/],
     [edge('b', [[2], silent]), /later requests at b are missing/],
-    [edge('old', [silent]), /old runs release 0.5.0/],
     [edge('b', [[]], { isOn: false }), /b stores no requests/],
     [edge('b', [[2]], { isSampled: true }), /sampled/],
     [edge('b', [[2]], { hasGap: true, beginsAt: 3 }), /complete only since/],

@@ -5,7 +5,6 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
 import { type ExportedPage, requestFilter, requestLogApi } from '../../services/request-log/api.ts'
-import { outdatedEdges, readFeatures } from '../edges/edge-features.ts'
 import { renewedGrant } from '../edges/edge-logs.ts'
 import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
@@ -37,8 +36,6 @@ export interface EdgePages {
   readonly address: string
   /** Throws a Fault if the edge fails. */
   read(cursor: string | undefined): Promise<ExportedPage>
-  /** Says why the edge cannot export at all, if its release is the cause. */
-  explain(): Promise<string | undefined>
 }
 
 const querySchema = v.pipe(
@@ -74,7 +71,6 @@ export async function exportRequests(request: ExportRequest): Promise<ExportedRe
             params: { name: log.name },
             query: { ...query, cursor },
           }),
-        explain: async () => outdatedEdges(await readFeatures([edge]))?.what,
       }),
     )
     const exported = await mergePages(sources, request)
@@ -160,12 +156,9 @@ class EdgeReader {
     this.log = isOn ? { address, state: 'ok', beginsAt } : { address, state: 'off' }
   }
 
-  async #fail(fault: Fault): Promise<void> {
-    const { address } = this.#source
-    const outdated = this.#pages === 0 ? await this.#source.explain() : undefined
+  #fail(fault: Fault): void {
     this.#isEnded = true
-    const hint = 'Upgrade the edges, or search the log with --since.'
-    this.fault = outdated === undefined ? fault : new Fault('edge/failed', outdated, { hint })
-    this.log = { address, state: outdated === undefined ? 'failed' : 'outdated', why: this.fault.message }
+    this.fault = fault
+    this.log = { address: this.#source.address, state: 'failed', why: fault.message }
   }
 }

@@ -20,17 +20,13 @@ test('the answers of edges are added up, and every gap is named', () => {
     { address: 'a', answer: answerWith([1, 3], { isSampled: true }) },
     { address: 'b', answer: answerWith([2], { beginsAt: 0 }) },
     { address: 'c', answer: answerWith([], { isOn: false }) },
-    { address: 'd', answer: { last: 1, dropped: 0, requests: [] } },
     failed,
   ]
   const { total, requests, top, notes } = mergeRequests('shop', answers, 2)
   assert.deepEqual([total, requests.map(({ edge, at }) => edge + at)], [3, ['b2', 'a3']])
   const command = 'inxt rule add shop block --address 192.0.2.7 --expires 1d'
   assert.deepEqual(top.clients, [{ value: '192.0.2.7', count: 3, command }])
-  assert.match(
-    notes.join('\n'),
-    /sampled.*\n.* b .*1970.*\nc stores no.*\nd runs an earlier.*\n.* e .*no connection$/,
-  )
+  assert.match(notes.join('\n'), /sampled.*\n.* b .*1970.*\nc stores no.*\n.* e .*no connection$/)
   assert.throws(() => mergeRequests('shop', [failed], 2), failed.answer)
 })
 

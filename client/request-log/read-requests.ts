@@ -48,7 +48,7 @@ export interface TopEntry {
 
 export interface EdgeLogState {
   readonly address: string
-  readonly state: 'ok' | 'off' | 'outdated' | 'failed'
+  readonly state: 'ok' | 'off' | 'failed'
   /** Start of the edge's log, if that is within the period. */
   readonly beginsAt?: number | undefined
   readonly why?: string | undefined
@@ -172,15 +172,13 @@ function topOf(
 function stateOf({ address, answer }: EdgeAnswer): EdgeLogState {
   if (isFault(answer)) return { address, state: 'failed', why: answer.message }
   const { summary } = answer
-  if (summary === undefined) return { address, state: 'outdated' }
-  return summary.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
+  return summary?.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
 }
 
 export const hasFailed = ({ state }: EdgeLogState): boolean => state === 'failed'
 
 export function noteOn({ address, state, beginsAt, why }: EdgeLogState): string | undefined {
   if (state === 'failed') return `The requests at ${address} are missing: ${why}`
-  if (state === 'outdated') return `${why ?? `${address} runs an earlier release, which stores no requests`}.`
   if (state === 'off') return `${address} stores no requests, because its requestLog.retentionMs is 0.`
   if (beginsAt === undefined) return undefined
   return `The log at ${address} is complete only since ${new Date(beginsAt).toISOString()}.`

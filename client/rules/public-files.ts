@@ -2,8 +2,8 @@
 // network has such files.
 
 import type { CID } from 'multiformats/cid'
-import { hasFeature } from '../../base/api/features.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { UnknownRouteFault } from '../../base/api/response.ts'
+import { asFault, Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { retry } from '../../base/io/poll.ts'
 import { formatCid, isRawCid } from '../../content/dag/cid.ts'
@@ -23,7 +23,7 @@ import { applicationFile } from '../../services/hosting/application.ts'
 import { isInForce, ruleApi } from '../../services/rules/api.ts'
 import { readRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'
-import { edgeReports, requireLive } from '../edges/status.ts'
+import { liveEdges } from '../edges/status.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -47,29 +47,25 @@ export async function readProtectedPaths(
   name: string,
   chain: OpenChain | (() => Promise<OpenChain>),
 ): Promise<ProtectedPaths[]> {
-  const live = requireLive(await edgeReports({ edges }))
-  const able = live.filter(({ status }) => hasFeature(status, 'private-rules'))
-  if (able.length === 0) {
-    await using stack = new AsyncDisposableStack()
-    const opened = typeof chain === 'function' ? stack.use(await chain()) : chain
-    return await readFromRules(
-      live.map(({ edge }) => edge),
-      name,
-      opened,
-    )
-  }
+  const live = await liveEdges({ edges })
   const call = { params: { name }, timeoutMs }
   const ask = async () => {
-    const asked = able.map(({ edge }) => callEdge(edge, ruleApi.protectedPaths, call).catch(withoutFault))
-    const answers = await Promise.all(asked)
-    if (answers.some(Boolean)) return answers
+    const asked = live.map(edge => callEdge(edge, ruleApi.protectedPaths, call).catch(asFault))
+    const outcomes = await Promise.all(asked)
+    if (outcomes.every(one => one instanceof UnknownRouteFault)) return undefined
+    const answers = outcomes.flatMap(one => (isFault(one) ? [] : one))
+    if (answers.length > 0) return answers
     throw new Fault('net/unreachable', `no edge has said which files of ${name} are protected`, {
       hint: 'Try again in a few seconds.',
     })
   }
   const answers = await retry(awaitRules, ask, isFault)
+  if (answers === undefined) {
+    await using stack = new AsyncDisposableStack()
+    return await readFromRules(live, name, typeof chain === 'function' ? stack.use(await chain()) : chain)
+  }
   const all = answers
-    .flatMap(answer => answer?.rules ?? [])
+    .flatMap(({ rules }) => rules)
     .filter(({ paths, except = [] }) => [...paths, ...except].every(isPattern))
   return [...new Map(all.map(one => [JSON.stringify(one), one])).values()]
 }

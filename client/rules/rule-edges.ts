@@ -1,11 +1,10 @@
 // Reads the rules and bans of a site from all edges, and sends a change to all of them, over the encrypted channel.
 
-import { isOutdated } from '../../base/api/features.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { asFault, Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Infer } from '../../base/schema.ts'
 import { listed } from '../../base/text/counted.ts'
-import { decodeRule, encodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
+import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ruleLimits } from '../../edge/rules/site-rule.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -21,7 +20,6 @@ import { isPass, type RuleChange, ruleApi } from '../../services/rules/api.ts'
 import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
-import { ignoresRules, type MissingFeature, outdatedEdges, refuseOutdated } from '../edges/edge-features.ts'
 import { reportIncomplete } from '../edges/incomplete-list.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import { deadFault, type EdgeReport, edgeReports, isDead, requireLive } from '../edges/status.ts'
@@ -51,7 +49,6 @@ const grantMs = 60_000
 const timeoutMs = 15_000
 const signInTestersMax = 5
 
-const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
 const faultLines = (faults: ReadonlyMap<string, Fault>): string =>
   [...faults].map(([address, { message }]) => `\n${address}: ${message}`).join('')
 const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
@@ -66,20 +63,14 @@ export async function withRuleEdges<T>(
   return withWallet(request, async (chain, wallet) => {
     await requireRight(chain, wallet.address, right, name)
     await using edges = await RuleEdges.open({ chain, wallet, name, edges: request.network.edges })
-    if (edges.outdated) request.onWarning?.(`${edges.outdated.what}. Other rules may be in force there.`)
     return await use(edges, name, chain)
   })
 }
 
 export class RuleEdges implements AsyncDisposable {
   readonly rights: SiteRights
-  /** The edges that are too old for this release. */
-  readonly outdated: MissingFeature | undefined
-  /** The outdated edges that stop a new rule. */
-  readonly blocking: MissingFeature | undefined
   readonly isPrivate: boolean
   readonly #site: RuleSite
-  /** Without the outdated edges. */
   readonly #reports: readonly EdgeReport[]
   readonly #channel: PrivateEdges
   readonly #stored = new Map<NetworkEdge, readonly RuleChange[]>()
@@ -88,18 +79,16 @@ export class RuleEdges implements AsyncDisposable {
 
   private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
     this.rights = rights
-    this.outdated = outdatedEdges(reports)
     this.#site = site
-    this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
+    this.#reports = reports
     this.#channel = channel
     this.isPrivate = isPrivateNetwork(site.chain.addresses)
-    this.blocking = this.isPrivate ? this.outdated : outdatedEdges(reports.filter(ignoresRules))
   }
 
   /** Faults: net/unreachable, chain/*. */
   static async open(site: RuleSite): Promise<RuleEdges> {
     const [rights, reports] = await Promise.all([readRights(site.chain, site.name), edgeReports(site)])
-    if (requireLive(reports).every(({ status }) => isOutdated(status.version))) refuseOutdated(reports)
+    requireLive(reports)
     return new RuleEdges(site, rights, reports, await PrivateEdges.open(site.chain))
   }
 
@@ -200,10 +189,8 @@ export class RuleEdges implements AsyncDisposable {
   /** Faults: input/invalid, wallet/*. */
   async sign(terms: Omit<RuleChange, 'by' | 'signature'>): Promise<RuleChange> {
     const { wallet, name } = this.#site
-    // An outdated edge may go on serving, and would drop a plain rule with a form or a query.
-    const stored = terms.rule && this.outdated ? { ...terms, rule: encodeRule(terms.rule) } : terms
-    const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, stored))
-    const change = { ...stored, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
+    const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, terms))
+    const change = { ...terms, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
     if (Buffer.byteLength(JSON.stringify(change)) <= ruleLimits.ruleBytesMax) return this.#decoded(change)
     throw new Fault('input/invalid', `the rule has more than ${ruleLimits.ruleBytesMax} bytes`, {
       hint: 'Split its addresses into several rules.',

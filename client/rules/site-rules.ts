@@ -63,8 +63,6 @@ export interface AddRuleRequest extends RuleRequest, Pick<TrustChoice, 'edges'> 
   readonly password?: string | undefined
   /** Number of edges that must store the password. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
-  /** Adds the rule although edges are too old for this release, and may ignore it. */
-  readonly allowEarlierEdges?: boolean | undefined
 }
 
 export interface ChangedRule {
@@ -128,11 +126,6 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const { onWarning } = request
   let rule = completeRule(request)
   return withRuleEdges(request, 'manage', async (edges, name, chain) => {
-    if (edges.blocking && !request.allowEarlierEdges)
-      throw new Fault('rule/unsupported', edges.blocking.what, {
-        hint: edges.blocking.hint,
-        terminalHint: 'Or accept that with --allow-earlier-edges.',
-      })
     const present = inForce((await edges.read()).changes)
     const host = `${name}.${request.network.suffix}`
     const findSame = () => present.find(one => isSameRule(one.rule, rule))

@@ -4,7 +4,7 @@
 //   await withSmokeTest({ edges, pages }, { what: 'the rule', change, undo, redo })
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { asFault, Fault, isFault } from '../../base/fault.ts'
 import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -230,8 +230,6 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
   keep(`${seen} So it was put back. ${state}`, 'Run `inxt doctor`.', state === workingSiteText)
   return again
 }
-
-const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
 
 export const brokenSiteText = 'The live site is broken now'
 

@@ -8,7 +8,7 @@ import { createSteps } from '../operations/progress.ts'
 import { withWallet } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { findMember, type ListedMember, requireAdministrator } from './members.ts'
-import { type InheritancePlan, planInheritance, requireInheritable } from './plan-inheritance.ts'
+import { type InheritancePlan, planInheritance } from './plan-inheritance.ts'
 import { grantSites } from './roles.ts'
 
 export interface AssignRequest extends SiteRequest {
@@ -40,7 +40,6 @@ export async function assignSite(request: AssignRequest): Promise<AssignedSite> 
       const names = [{ ...record, label: name }]
       const plan = await planInheritance(chain, { account: owner, names, isRemoved: false })
       const leaver = members.find(({ account }) => account === owner)?.name ?? owner
-      requireInheritable(plan, [name])
       if (!(await request.approve?.(plan, { leaver, heir: heir.name })))
         throw new Fault('input/declined', 'Nothing was changed.')
       block = (await new Members(chain.reader, chain.addresses).assign(wallet, name, heir.account))

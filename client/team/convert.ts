@@ -5,8 +5,6 @@ import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
-import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { createSteps } from '../operations/progress.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import {
@@ -35,7 +33,6 @@ export async function planConversion(
   await requireAdministrator(chain, account)
   const chosen = new Set(administrators.map(typed => findMember(members, typed).account))
   const change: TeamChange = { kind: 'founded', administrators: [...chosen] }
-  await requireCurrentEdges(await edgesInRegistry({ ...chain, edges: [] }))
   const team = (await readTeam(chain.rpc, chain.addresses))!
   team.apply({ block: 0, kind: 'changed', change, by: account })
   const converted = members.map(member => {
@@ -63,8 +60,6 @@ export function convertNetwork(request: ConvertRequest): Promise<ConvertedNetwor
     const { change, members } = await planConversion(chain, wallet.address, request.administrators)
     if (change === undefined) return { members, applied: undefined }
     if (!(await request.approve(members))) throw new Fault('input/declined', 'Nothing was changed.')
-    // An edge may have joined while the operator read the plan.
-    await requireCurrentEdges(await edgesInRegistry(chain))
     const { blockNumber } = await wallet.send(teamCall(change))
     return { members, applied: await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress)) }
   })

@@ -12,8 +12,6 @@ import { deviceNameOf, endOfMember, nameOf } from '../../registry-contract/names
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
 import { deniedByTeam } from '../access/rights.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
-import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { createSteps } from '../operations/progress.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { devicesLinkedBy, keysOf, membersInvitedBy } from './describe-devices.ts'
@@ -77,9 +75,6 @@ export function createDeviceLink(request: DeviceLinkRequest): Promise<CreatedDev
   return withWallet(request, async (chain, wallet) => {
     const list = await listMembers(chain)
     requireRoles(list)
-    // From the first device on, no release lets an outdated edge join.
-    if ((await readRoster(chain)).devices.all().length === 0)
-      await requireCurrentEdges(await edgesInRegistry(chain))
     const other = request.member === undefined ? undefined : findMember(list.members, request.member)
     return sendDeviceLink(chain, wallet, other?.account)
   })

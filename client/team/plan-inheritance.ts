@@ -1,6 +1,5 @@
 // Finds what moves and what stops when a member of a private network is removed, or one of its names is assigned.
 
-import { oldestPeerRelease } from '../../base/api/features.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import type { LabelledName } from '../../registry-contract/io/read-names.ts'
@@ -18,8 +17,8 @@ import {
   readPublishedFile,
 } from '../domains/published-file.ts'
 import { domainsClaimedBy, labelOf } from '../edges/account-lists.ts'
-import { outdatedEdges, readFeatures } from '../edges/edge-features.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
+import { edgeReports } from '../edges/status.ts'
 import { cidOf, followsPins } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { lastPublication } from './live-publisher.ts'
@@ -55,8 +54,6 @@ export interface InheritancePlan {
   readonly unreadDomains: readonly string[]
   /** Versions published by the member, which stay live. */
   readonly liveVersions: readonly { readonly name: string; readonly root: string }[]
-  /** Edges that are too old for this release. */
-  readonly earlierEdges: readonly string[]
   readonly silentEdges: readonly string[]
 }
 
@@ -66,7 +63,7 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
   const { account, names, isRemoved } = leaver
   const owned = names.filter(({ owner }) => owner === account)
   const [team, registered] = await Promise.all([readTeam(rpc, addresses), edgesInRegistry(chain)])
-  const reports = await readFeatures(registered.filter(({ peerKey }) => peerKey !== leaver.peerKey))
+  const reports = await edgeReports({ edges: registered.filter(({ peerKey }) => peerKey !== leaver.peerKey) })
   const touched = (team?.claims() ?? []).filter(claim => (claim.holders ?? [claim.owner]).includes(account))
   const moved = touched.filter(
     claim => holderOf(claim) === account && (isRemoved || owned.some(({ node }) => node === claim.site)),
@@ -88,7 +85,6 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
     followedKeys: names.flatMap(({ label, contenthash }) => (followsPins(contenthash) ? label : [])),
     ...(await readZones(chain, isRemoved ? touched : moved, leaver)),
     liveVersions: liveVersions.flat(),
-    earlierEdges: outdatedEdges(reports)?.addresses.toSorted() ?? [],
     silentEdges: reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : [])).sort(),
   }
 }
@@ -122,19 +118,6 @@ async function readZones(
   }
   const expiring = await expiringZones(files, servedByLog, root => readPublishedFile(edges, root))
   return { dnsKeys, signedDomains, unreadDomains, expiringZones: expiring }
-}
-
-/** Throws Fault edge/failed if an edge would drop what the plan moves. */
-export function requireInheritable(
-  { earlierEdges, domains }: InheritancePlan,
-  names: readonly string[],
-): void {
-  const lost = [...names, ...domains.map(({ domain }) => domain)]
-  if (earlierEdges.length === 0 || lost.length === 0) return
-  throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
-    meaning: 'These edges are too old for this release. Nothing was changed.',
-    hint: `Upgrade them to release ${oldestPeerRelease} first.`,
-  })
 }
 
 /** Throws Fault input/invalid if a removal would end zone transfers. */

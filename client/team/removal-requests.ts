@@ -17,12 +17,7 @@ import { type KnownSecrets, readKnownSecrets } from './known-secrets.ts'
 import { findLateKeys } from './late-keys.ts'
 import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
 import { requireOtherCopies } from './only-copies.ts'
-import {
-  type InheritancePlan,
-  planInheritance,
-  requireInheritable,
-  requireTransfersKept,
-} from './plan-inheritance.ts'
+import { type InheritancePlan, planInheritance, requireTransfersKept } from './plan-inheritance.ts'
 import type { EndingKeys } from './removal-sentences.ts'
 import * as team from './remove-member.ts'
 import { findLeaver } from './stale-registrations.ts'
@@ -212,7 +207,6 @@ function requireAllowed(
   if (removal.names.length > 0 && heir === undefined)
     throw ownsNames(member.name, removal.names, 'Add --names-to MEMBER, or run `inxt network convert` first.')
   requireTransfersKept(removal, member.name, stopsTransfers)
-  requireInheritable(removal, removal.names)
 }
 
 /** See "Inheritance" in docs/internals/earlier-releases.md. */

@@ -112,11 +112,6 @@ export function inheritanceWarnings(plan: InheritancePlan, leaver: string, wordi
         `${list} stays signed. To replace its keys, get the folder that \`inxt domain zone keys\` shows to ${leaver}.`,
     ),
     ...commonWarnings(plan, leaver, wording),
-    ...sentenceIf(
-      wording,
-      plan.earlierEdges,
-      list => `${list} runs an outdated release, which may still accept the signatures of ${leaver}.`,
-    ),
   ]
 }
 

@@ -4,8 +4,6 @@ import { Fault } from '../../base/fault.ts'
 import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
-import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { createSteps } from '../operations/progress.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { listMembers, requireAdministrator } from './members.ts'
@@ -28,13 +26,10 @@ export function requireKeys(request: SignedRequest): Promise<AppliedChange | und
       })
     await requireAdministrator(chain, wallet.address)
     if ((await readAccess(chain.rpc)) !== 'public') return undefined
-    await requireCurrentEdges(await edgesInRegistry(chain))
     const dashboard = `Members will be able to sign in to the dashboard at https://${chain.addresses.suffix}/.`
     const details = consequences.toSpliced(1, 0, dashboard)
     if (!(await request.ask?.({ kind: 'consent', text: 'Require keys?', details })))
       throw new Fault('input/declined', 'Nothing was changed.')
-    // An edge may have joined while the administrator read the question.
-    await requireCurrentEdges(await edgesInRegistry(chain))
     const { blockNumber } = await wallet.send(teamCall({ kind: 'keysRequired' }))
     return confirmAtEdges(chain, blockNumber, createSteps(request.onProgress))
   })

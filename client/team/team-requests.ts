@@ -3,8 +3,6 @@
 import { isFault } from '../../base/fault.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
-import { requireCurrentEdges } from '../edges/edge-features.ts'
-import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { sitesHealthOn } from '../health/site-health.ts'
 import { healthOfSite, rankOfState, type SiteHealth } from '../health/site-state.ts'
 import { type OwnSite, ownSites } from '../names/own-sites.ts'
@@ -72,11 +70,7 @@ export async function inviteMember(request: InviteRequest): Promise<invitations.
   refuseEmpty('sites', request.sites, 'all sites')
   refuseEmpty('domains', request.domains, 'the domains of the sites')
   const sites = await Promise.all((request.sites ?? []).map(labelOf))
-  return withWallet(request, async (chain, wallet) => {
-    // A profile lacks the edges that joined after the member.
-    if (request.domains !== undefined) await requireCurrentEdges(await edgesInRegistry(chain))
-    return invitations.invite(chain, wallet, { ...request, sites })
-  })
+  return withWallet(request, (chain, wallet) => invitations.invite(chain, wallet, { ...request, sites }))
 }
 
 /** Revokes an invitation. Members who have used it stay. Faults: access/denied, input/invalid, chain/*. */
@@ -86,14 +80,13 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
 
 /** Changes the role, sites or domains of a member. Faults: access/denied, input/invalid, chain/*. */
 export async function setRole(request: RoleRequest): Promise<ChangedRole> {
-  const { role, domains, sites: typed = domains === undefined ? 'all' : [] } = request
+  const { domains, sites: typed = domains === undefined ? 'all' : [] } = request
   const isList = typed !== 'all' && typed !== 'keep'
   if (typeof request.sites === 'object') refuseEmpty('sites', request.sites, 'all sites')
   refuseEmpty('domains', domains, 'the domains of the sites')
   const wanted = isList ? await Promise.all(typed.map(labelOf)) : typed
   const sites = wanted === 'keep' ? undefined : wanted
   return withWallet(request, async (chain, wallet) => {
-    if (role === 'viewer' && domains !== undefined) await requireCurrentEdges(await edgesInRegistry(chain))
     const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })
     if (block === undefined) return { ...change, isChanged: false }
     return {

@@ -1,14 +1,13 @@
 // Turns the edges that an owner names, or agrees to, into keys of the registry.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { hasFeature } from '../../base/api/features.ts'
+import { UnknownRouteFault } from '../../base/api/response.ts'
 import { isPeerKey } from '../../base/edge-list.ts'
-import { Fault } from '../../base/fault.ts'
-import { endpointOf } from '../../base/io/edge-client.ts'
+import { asFault, Fault, isFault } from '../../base/fault.ts'
+import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
 import { counted } from '../../base/text/counted.ts'
-import { trustedEdgesMax } from '../../services/trust/api.ts'
+import { trustApi, trustedEdgesMax } from '../../services/trust/api.ts'
 import { parseAdmission } from '../domains/give-secrets.ts'
-import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { RegisteredKeys } from '../edges/registered-keys.ts'
 import { countedEdges } from '../edges/registry-from-edges.ts'
 import type { Ask, ConsentQuestion } from '../operations/question.ts'
@@ -27,7 +26,7 @@ const isOnThisMachine = ({ addresses }: RegisteredEdge): boolean => addresses[0]
 /** Without `edges`, proposes today's. Faults: input/invalid, input/declined, edge/failed, net/unreachable, chain/*. */
 export async function chooseEdges(chain: OpenChain, name: string, choice: TrustChoice): Promise<string[]> {
   const named = choice.edges === undefined ? 'all' : parseAdmission(choice.edges)
-  const edges = named === 'all' ? await todaysEdges(chain) : await namedEdges(chain, named)
+  const edges = named === 'all' ? await todaysEdges(chain, name) : await namedEdges(chain, name, named)
   if (edges.length > trustedEdgesMax)
     throw new Fault('input/invalid', `${name} can trust ${trustedEdgesMax} edges, not ${edges.length}`, {
       hint: 'Name fewer with --edges ADDRESS,ADDRESS. `inxt status` lists the edges.',
@@ -51,21 +50,35 @@ async function requireConsent(name: string, edges: readonly RegisteredEdge[], { 
   })
 }
 
-/** An edge without lists would pass secrets on to all others, so it is left out. */
-async function todaysEdges(chain: OpenChain): Promise<RegisteredEdge[]> {
+function readLists(edges: readonly RegisteredEdge[], name: string) {
+  const call = { params: { name }, timeoutMs: 3000 }
+  return Promise.all(edges.map(edge => callEdge(endpointOf(edge), trustApi.read, call).catch(asFault)))
+}
+
+/** An edge without lists would pass secrets on to all others. One that is down is not counted. Fault edge/failed. */
+export async function requireLists(edges: readonly RegisteredEdge[], name: string): Promise<void> {
+  for (const answer of await readLists(edges, name)) if (answer instanceof UnknownRouteFault) throw answer
+}
+
+/** Leaves out the edges that do not show that they take lists. */
+async function todaysEdges(chain: OpenChain, name: string): Promise<RegisteredEdge[]> {
   const registered = await countedEdges(chain)
   // An edge of a devnet may be stopped for an experiment.
   if (registered.length > 0 && registered.every(isOnThisMachine)) return [...registered]
-  const reports = await readFeatures(registered.map(endpointOf))
-  const able = registered.filter((_, i) => hasFeature(reports[i]!.status ?? { version: '' }, 'trusted-edges'))
+  const answers = await readLists(registered, name)
+  const able = registered.filter((_, i) => !isFault(answers[i]))
   const keys = await RegisteredKeys.read(chain, [...new Set(able.map(({ addresses }) => addresses[0]!))])
   const proven = able.filter(({ addresses, peerKey }) => keys.keyAt(addresses[0]!) === peerKey)
   if (proven.length > 0) return proven
-  requireFeature(reports, 'trusted-edges')
-  throw new Fault('net/unreachable', 'no registered edge answers')
+  const unknown = answers.find(answer => answer instanceof UnknownRouteFault)
+  throw unknown ?? new Fault('net/unreachable', 'no registered edge answers')
 }
 
-async function namedEdges(chain: OpenChain, named: readonly string[]): Promise<RegisteredEdge[]> {
+async function namedEdges(
+  chain: OpenChain,
+  name: string,
+  named: readonly string[],
+): Promise<RegisteredEdge[]> {
   const addresses = named.filter(item => !isPeerKey(item))
   const keys = await RegisteredKeys.read(chain, addresses)
   const edges = named.map(item => {
@@ -78,7 +91,6 @@ async function namedEdges(chain: OpenChain, named: readonly string[]): Promise<R
       hint: '`inxt status` lists the edges. Name one that is down by its key.',
     })
   })
-  const meaning = 'It would pass the secrets of the site on to all other edges.'
-  requireFeature(await readFeatures(edges.map(endpointOf)), 'trusted-edges', { meaning })
+  await requireLists(edges, name)
   return [...new Set(edges)]
 }

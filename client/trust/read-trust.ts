@@ -1,6 +1,7 @@
 // Reads which edges a site of an open network trusts, without believing any single edge.
 
 import { setTimeout } from 'node:timers/promises'
+import { UnknownRouteFault } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -10,7 +11,6 @@ import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { type TrustList, trustApi, trustText } from '../../services/trust/api.ts'
 import { readRights, type SiteRights, scopesOf } from '../access/rights.ts'
 import { graceMs, withGrace } from '../domains/ask-with-grace.ts'
-import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -36,6 +36,7 @@ export async function readTrust(
   await using channel = await PrivateEdges.open(chain)
   const network = networkIdOf(chain.addresses)
   const answers: Answer[] = []
+  let unknown: Fault | undefined
   const hasProof = ({ list }: Answer): boolean =>
     list !== undefined && isSigned(list, name, network) && rights.refusal(list.by, 'secrets') === undefined
   await withGrace(
@@ -44,7 +45,11 @@ export async function readTrust(
     signal => setTimeout(answers.some(hasProof) ? graceMs : timeoutMs, undefined, { signal }).catch(() => {}),
     async (edge, signal) => {
       const call = { params: { name }, timeoutMs, signal }
-      answers.push(await callEdge(channel.encrypted(edge), trustApi.read, call))
+      const answer = await callEdge(channel.encrypted(edge), trustApi.read, call).catch(error => {
+        if (error instanceof UnknownRouteFault) unknown = error
+        throw error
+      })
+      answers.push(answer)
     },
   )
   const { delegate } = rights.record
@@ -52,8 +57,7 @@ export async function readTrust(
     ? await scopesOf(chain, name, delegate)
     : []
   if (answers.length > 0) return trustIn(answers, name, network, rights, scopes)
-  requireFeature(await readFeatures(edges), 'trusted-edges')
-  throw new Fault('net/unreachable', `no edge says which edges ${name} trusts`)
+  throw unknown ?? new Fault('net/unreachable', `no edge says which edges ${name} trusts`)
 }
 
 const isSigned = (list: TrustList, name: string, network: string): boolean =>

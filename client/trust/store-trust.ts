@@ -9,11 +9,11 @@ import { peerIdOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { trustApi, trustText } from '../../services/trust/api.ts'
-import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { countedEdges } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { requireLists } from './choose-edges.ts'
 import type { Trust } from './read-trust.ts'
 
 /** Other edges ask these whether the signer had the right (services/statement-exchange.ts). */
@@ -37,8 +37,8 @@ export async function storeTrust(
   ])
   if (before !== undefined && before.at === undefined) {
     const inherited = registered.filter(({ peerKey }) => before.keys.includes(peerKey))
-    const meaning = `It would ignore the list, and go on changing its own copy of the data of ${name}.`
-    requireFeature(await readFeatures(inherited.map(endpointOf)), 'trusted-edges', { meaning })
+    // An edge that ignores the list would go on changing its own copy of the data.
+    await requireLists(inherited, name)
   }
   await using channel = await PrivateEdges.open(chain)
   const terms = { owner: owner.toLowerCase(), edges: [...keys], at: timeAfter([before?.at ?? 0], Date.now()) }

@@ -8,7 +8,6 @@ import type { Countries } from '../../services/usage/io/country-database.ts'
 import { findVisitorProblem } from '../admin/check-visitors.ts'
 import type { Lifecycle } from '../admin/edge-phase.ts'
 import { createHostFinder } from '../health/check-origins.ts'
-import { rememberPeerFeatures } from '../peer-features.ts'
 import { probeOtherEdges, type Reachability } from '../reachability/io/check-other-edges.ts'
 import { createStatus } from '../status.ts'
 import type { CoreParts } from './join-network.ts'
@@ -69,7 +68,6 @@ export async function openReports(
     zoneSync: () => naming.domainZones.syncStatus(),
     changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
-    peerFeatures: isPrivate ? await rememberPeerFeatures(context, network) : undefined,
     hasPartners: () => naming.partners?.owning.hasPartners === true,
     hasOutdatedPartner: () => naming.partners?.hasOutdatedPartner === true,
     problems: () => health.problems.list(),

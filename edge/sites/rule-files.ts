@@ -171,3 +171,6 @@ export function createRuleCache(
       }),
   }
 }
+
+/** Raised when a version may have something that closes its site at an edge that does not know it. */
+export const siteFormat = 1

@@ -223,13 +223,6 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
 
 const hasNewCheck = ({ check }: Entry): boolean => check !== undefined && !earlierCheckPattern.test(check)
 
-/** Whether a write brings a health check that edges of release 0.5.0 would take for another one. */
-export function addsNewCheck({ after, before = after }: Write): boolean {
-  const isKnown = ({ data, check }: Entry): boolean =>
-    before.some(one => one.data === data && one.check === check)
-  return after.some(entry => hasNewCheck(entry) && !isKnown(entry))
-}
-
 /** Returns a write in the form in which it is signed. */
 export function signedWrite(write: Write): object {
   const signed = (entry: Entry): object => {

@@ -51,15 +51,11 @@ export const serverEvents: Steps = {
     if (edges.length < 3) return impossible
     await soak.settle()
     const server = soak.pick(edges.filter(edge => edge !== sequencer))!
-    const { peer } = await server.status()
-    const remembers = async () => (await sequencer.status()).peerFeatures?.find(one => one.peer === peer)
-    await until(`${sequencer} knows the features of ${server}`, 30_000, remembers)
     soak.log(`the edge of ${server} is killed, which excuses no command`)
     const end = soak.troubles.begin({ codes: [], hosts: [server] })
     await server.stopEdge('SIGKILL')
     for (const action of ['add a zone', 'change a zone', 'undo a release', 'link a device'])
       await soak.act(action)
-    if (!(await remembers())) throw new Violation(32, `${sequencer} has forgotten the features of ${server}`)
     const endStart = soak.troubles.begin(away(server))
     end()
     await server.startEdge()

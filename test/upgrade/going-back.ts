@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { findNetwork } from '../../client/io/find-network.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
@@ -39,13 +38,11 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await servers.startEdge(present, first, create)
   // A restarted sequencer makes its first change only when it has heard all edges.
   await servers.invite(present, first, 'publisher')
-  await untilRemembered(false)
   await servers.stopEdge(third)
   await ada(present, 'domain add added.test --yes')
   await servers.refuses(present, 'ada', block('missed'), /only 2 of 3 edges confirmed/)
   await servers.stopAll()
   await Promise.all([servers.startEdge(present, first, create), servers.startEdge(present, second, enter)])
-  await untilRemembered(false)
   await servers.startEdge(earlier, third, enter)
   await requireBlocked(third, pages.slice(0, 3))
 
@@ -61,7 +58,6 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   assert.notEqual(formStatus, 200)
 
   beginStage('a stopped edge of this release prevents nothing')
-  await untilRemembered(true)
   const { domains } = await ada(present, 'domain list')
   await untilZonesCompared(join(servers.folder, first), domains[0].owner)
   await servers.stopEdge(third)
@@ -93,15 +89,6 @@ async function requireBlocked(address: string, blocked: readonly string[]): Prom
     assert.equal(await statusOf(address, `/${page}.txt`), 403, page)
     assert.equal(await statusOf(address, `/${page}.txt?open`), 200, page)
   }
-}
-
-function untilRemembered(isUpgraded: boolean): Promise<unknown> {
-  return until(`${second} knows the release of ${third}`, 30_000, async () => {
-    const { peerFeatures } = await callEdge({ address: second, httpPort: 80 }, edgeApi.status, {})
-    return peerFeatures?.find(
-      one => one.address === third && one.features?.includes('home-edge') === isUpgraded,
-    )
-  })
 }
 
 /** Until then, the third edge may have later records than the others, and no zone can change without it. */

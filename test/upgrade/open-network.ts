@@ -66,7 +66,7 @@ async function requireProtectedFilesKept(
   await publisher.command(earlier, 'rule add static block --path /staff/* --yes')
   await publish('no file below the rule')
   await writeWhole(join(folder, 'static', 'staff', 'list.txt'), 'private')
-  await assert.rejects(publish('a file below the rule'), /lacks encrypted rule files/)
+  await assert.rejects(publish('a file below the rule'), /cannot read the encrypted rule files/)
 }
 
 async function addressesAt({ address, dnsPort }: NetworkEdge): Promise<string[]> {

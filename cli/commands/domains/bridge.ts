@@ -10,7 +10,6 @@ import { nameServersFor } from '../../../client/domains/admit-edges.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
 import { recordChangeOf } from '../../../client/domains/change-zone.ts'
 import { createBridge } from '../../../client/domains/update-bridge.ts'
-import { warnOfOutdatedEdges } from '../../../client/edges/edge-features.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { serveTcp } from '../../../resolver/io/tcp.ts'
 import { serveUdp } from '../../../resolver/io/udp.ts'
@@ -30,7 +29,6 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
     throw new Fault('input/invalid', `the edges have no records of ${session.domain} to change`)
   const parent = await askParent(zone.answering, zone.log.id)
   const servers = parent.isDelegated ? parent.hosts : await nameServersFor(session)
-  await warnOfOutdatedEdges({ ...session, onWarning: printWarning }, 'Some updates have no effect there.')
   const meter = createMeter()
   const handlers = createBridge({
     zone,

@@ -70,7 +70,7 @@ test('endpoints that omit events are named', () => {
   problems.set('endpoint', endpointProblem(settingsFrom([]), standing))
   const status = {
     address: '192.0.2.1',
-    version: '0.8.0',
+    version: '0.9.0',
     serving: [],
     members: [],
     chain: {},

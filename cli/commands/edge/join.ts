@@ -5,7 +5,7 @@ import { statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
-import { requireCurrentEdges } from '../../../client/edges/edge-features.ts'
+import { refuseTooOld } from '../../../client/edges/status.ts'
 import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
@@ -42,7 +42,7 @@ export async function edgeJoin(typed: string | undefined, options: JoinOptions):
     if (joined === undefined || !isFault(error, 'chain/unreachable')) throw error
     return undefined
   })
-  if (joined === undefined) await requireCurrentEdges(network!.edges)
+  if (joined === undefined) await refuseTooOld(network!.edges)
   const addresses = joined ?? network!.addresses
   const { authority, contact } = invitation
   const edges = network === undefined ? [] : parseEdgeUrls(network.urls)

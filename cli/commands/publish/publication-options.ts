@@ -19,7 +19,6 @@ export interface PublishingOptions extends AccountOptions {
   makePublic?: boolean
   weakenProtection?: boolean
   dropEarlier?: boolean
-  allowEarlierEdges?: boolean
   skipTrial?: boolean
   ifLive?: string
   buyLimit?: string
@@ -44,7 +43,6 @@ export function sessionOptions(
     edges: options.edges,
     makePublic: options.makePublic,
     dropEarlier: options.dropEarlier,
-    allowEarlierEdges: options.allowEarlierEdges,
     skipTrial: options.skipTrial,
     ifLive: options.ifLive,
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes, options.buyLimit),

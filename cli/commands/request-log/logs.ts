@@ -113,7 +113,7 @@ async function writeExport(request: SiteRequest, options: LogOptions, format: Ex
     `Exported ${counted(lines, 'line')}.${isComplete ? start : ' The export is incomplete.'}`,
   )
   for (const note of notes) printWarning(printableText(note))
-  if (edges.some(({ state }) => state === 'off' || state === 'outdated')) process.exitCode = 1
+  if (edges.some(({ state }) => state === 'off')) process.exitCode = 1
 }
 
 /** `describe` returns the end of the dimmed head of a line, and its text. */

@@ -36,13 +36,13 @@ export async function ruleAdd(
   typed: string,
   action: string,
   value: string | undefined,
-  options: Options & RuleOptions & { readonly allowEarlierEdges: boolean; readonly edges?: string },
+  options: Options & RuleOptions & { readonly edges?: string },
 ): Promise<void> {
-  const { copies, allowEarlierEdges, edges, secret, skipTrial } = options
+  const { copies, edges, secret, skipTrial } = options
   const rule = await typedRule(action, value, options)
   const request = await ruleRequest(typed, options)
   const password = action === 'password' && secret === undefined ? await readPassword() : undefined
-  const added = await addRule({ ...request, rule, password, copies, allowEarlierEdges, edges, skipTrial })
+  const added = await addRule({ ...request, rule, password, copies, edges, skipTrial })
   if (options.json) return printJson({ name: request.site, ...added, expiresAt: rule.expiresAt })
   const end = rule.expiresAt === undefined ? '' : ` until ${timeText(rule.expiresAt)}`
   createTerminal().line(

@@ -4,7 +4,6 @@
 import { existsSync } from 'node:fs'
 import { lstat, mkdir, realpath, rename } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
-import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
@@ -32,7 +31,7 @@ import {
   type InstalledService,
   installFiles,
 } from './installed-service.ts'
-import { isEarlierRelease, requireCurrentPeers, requireWayBack } from './release-order.ts'
+import { healthRoute, isEarlierRelease, requireCurrentPeers, requireWayBack } from './release-order.ts'
 import {
   addRelease,
   executableOf,
@@ -142,7 +141,7 @@ async function upgradeService(
   const { settings } = await readSettingsFile(service.config)
   const own = ownEndpoint(settings)
   offerEdgeSecret(service.data, settings)
-  const readStatus = () => callEdge(own, edgeApi.status).catch(withoutFault)
+  const readStatus = () => callEdge(own, healthRoute).catch(withoutFault)
   const readApplication = (name: string) => callEdge(own, hostingApi.application, { params: { name } })
   const state = await propertyOf(edgeUnit, 'ActiveState')
   // A busy edge may miss a request, and without its status any new release that starts would count as healthy.

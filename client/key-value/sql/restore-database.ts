@@ -3,7 +3,6 @@
 import { Fault } from '../../../base/fault.ts'
 import type { RestoredDatabase, RestorePoint } from '../../../services/key-value/api/database-operations.ts'
 import { type DatabaseAccess, runOperation } from '../../../services/key-value/api/database-requests.ts'
-import { warnOfOutdatedEdges } from '../../edges/edge-features.ts'
 import { requireYes } from '../../operations/signed-request.ts'
 import { type DataRequest, withDatabases } from '../site-data.ts'
 
@@ -34,10 +33,7 @@ export function restoreDatabase(request: RestoreRequest): Promise<RestoredDataba
       request,
       `Return the database ${point.database} to ${point.id}, ${pointText(point)}? ${effect}`,
     )
-    const restored = await runOperation(access, point.database, 'restore', { point: point.id })
-    const risk = 'There, a visit to any version that has an undone migration applies it again.'
-    if (!request.isPreview) await warnOfOutdatedEdges(request, risk)
-    return restored
+    return runOperation(access, point.database, 'restore', { point: point.id })
   })
 }
 
