@@ -1,12 +1,9 @@
 // Entry point of `inxt` in TypeScript: runs the command line and prints the error that ended it.
 
 import { constants } from 'node:os'
-import { onProxyBypass } from '../base/io/proxy-warning.ts'
 import { programFor } from './program-for.ts'
 import { reportError } from './report-error.ts'
 import { printWarning } from './terminal.ts'
-
-onProxyBypass(printWarning)
 
 // The reader of standard output has closed it (`inxt status | head`). Commands that run until a signal get SIGTERM; all
 // others end at once, like a program that SIGPIPE ends.

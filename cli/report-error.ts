@@ -1,7 +1,7 @@
 // Turns the error that ends a command into text, JSON and an exit code (docs/reference/errors.md).
 
 import { Fault, type FaultCode, isFault, replacedExitCode } from '../base/fault.ts'
-import { takeProxyFailure } from '../base/io/proxy-warning.ts'
+import { takeProxyFailure } from '../base/io/proxy-failure.ts'
 import { UnsentTransactions } from '../registry-contract/io/wallet/unsent-transactions.ts'
 import { printTransactions } from './print-transactions.ts'
 import { faultLines, printFault, printJson } from './terminal.ts'

@@ -1,8 +1,7 @@
-// Opens TCP connections through the proxy in `HTTPS_PROXY`, except to the hosts in `NO_PROXY`. If the proxy
-// fails and the host is reachable without it, the connection is direct. Callers authenticate the host either way.
+// Opens TCP connections through the proxy in `HTTPS_PROXY`, except to the hosts in `NO_PROXY`.
 //
-// undici's proxy agents keep their sockets to themselves, and know no networks in `NO_PROXY`. Edges are called by
-// address, so networks matter here.
+// Edges are called by address, and pinned TLS needs a bare socket. Node.js, undici and `proxy-from-env` know no networks
+// in `NO_PROXY`, and their agents, like `https-proxy-agent`, open a tunnel only for an HTTP request.
 
 import { once } from 'node:events'
 import * as https from 'node:https'
@@ -14,16 +13,9 @@ import { isInNetworks, parseIpNetwork } from '../ip-address.ts'
 import { listenAddressText } from './listen.ts'
 import { http } from './node-http.ts'
 import { isOwnEdge } from './own-edge.ts'
-import { reportBypass } from './proxy-warning.ts'
 
 const loopback = ['localhost', '127.0.0.0/8', '::1']
 let isIgnored = false
-/** Head start of the proxy, and timeout of a direct attempt. Both fit into the 5 s that most calls have. */
-const attemptMs = 1500
-/** Hosts and ports that were recently reached only without the proxy. */
-const bypassed = boundedCache<string, true>(10_000, { ttl: 60_000 })
-/** The result of `troubleOf` for the first recent tunnel to each host. */
-const firstTroubles = boundedCache<string, Promise<string | undefined>>(10_000, { ttl: 60_000 })
 /** Host names by address, where the proxy has passed only the name. */
 const passedNames = boundedCache<string, string>(10_000)
 
@@ -35,8 +27,7 @@ export function ignoreProxy(): void {
 /** Returns the proxy as the environment spells it. Lower case wins, as in curl. */
 export function proxyFor(host: string, port: number, env = process.env): string | undefined {
   const proxy = (env['https_proxy'] || env['HTTPS_PROXY'])?.trim()
-  if (isIgnored || !proxy || isOwnEdge(host, port) || bypassed.has(`${proxy} ${host} ${port}`))
-    return undefined
+  if (isIgnored || !proxy || isOwnEdge(host, port)) return undefined
   const exceptions = (env['no_proxy'] || env['NO_PROXY'] || '').toLowerCase().split(/[\s,]+/)
   return [...loopback, ...exceptions].some(entry => covers(entry, host.toLowerCase(), port))
     ? undefined
@@ -72,56 +63,12 @@ export function setPassedName(address: string, name: string | undefined): void {
 }
 
 /** `signal` aborts only the attempt. Errors never contain the proxy's password. */
-export async function openTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
+export function openTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const proxy = proxyFor(host, port)
-  if (proxy === undefined) return connectDirectly(host, port, signal)
-  const decided = new AbortController()
-  const stop = AbortSignal.any([signal, decided.signal])
-  const tunnel = openTunnel(proxy, passedName(host) ?? host, port, stop)
-  const trouble = troubleOf(tunnel)
-  const route = `${proxy} ${host}`
-  if (!firstTroubles.has(route)) firstTroubles.set(route, trouble)
-  const direct = Promise.all([trouble, firstTroubles.get(route)]).then(async ([reason, firstReason]) => {
-    // A dial tries several ports at once, and most proxies permit only 443.
-    if (reason === undefined || firstReason === undefined) throw new Error('the proxy reaches the host')
-    stop.throwIfAborted()
-    const socket = await connectDirectly(host, port, AbortSignal.any([stop, AbortSignal.timeout(attemptMs)]))
-    return { socket, reason }
-  })
-  const attempts = [tunnel.then(socket => ({ socket, reason: undefined })), direct] as const
-  // Where only the proxy leads out, its error is the one that helps.
-  const { socket, reason } = await Promise.any(attempts).catch(({ errors }) => Promise.reject(errors[0]))
-  decided.abort()
-  for (const attempt of attempts)
-    attempt.then(
-      other => other.socket === socket || other.socket.destroy(),
-      () => {},
-    )
-  if (reason !== undefined) {
-    bypassed.set(`${proxy} ${host} ${port}`, true)
-    reportBypass(proxy, reason)
-  }
-  return socket
+  if (proxy === undefined) return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
+  return openTunnel(proxy, passedName(host) ?? host, port, signal)
 }
 
-/** Resolves with the reason once the proxy has failed or used up its head start, or undefined if it connects first. */
-function troubleOf(tunnel: Promise<Socket>): Promise<string | undefined> {
-  return new Promise(resolve => {
-    const timer = setTimeout(resolve, attemptMs, 'the proxy in HTTPS_PROXY does not respond')
-    void tunnel
-      .then(
-        () => resolve(undefined),
-        (error: Error) => resolve(error.message),
-      )
-      .finally(() => clearTimeout(timer))
-  })
-}
-
-function connectDirectly(host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  return whenReady(connect({ host, port, noDelay: true }), 'connect', signal)
-}
-
-/** Unlike `openTcp`, never connects directly. */
 export async function openTunnel(
   proxy: string,
   host: string,
@@ -147,12 +94,12 @@ export async function openTunnel(
   })
   if (statusCode >= 200 && statusCode < 300) return socket.setNoDelay().on('error', () => {})
   socket.destroy()
-  if (statusCode >= 500) throw new Error(`the proxy ${url.host} cannot reach ${path} (status ${statusCode})`)
+  const verb = statusCode >= 500 ? 'failed to reach' : 'refused'
   // tinyproxy answers a wrong password with 401.
   const advice = [401, 407].includes(statusCode)
     ? 'put the right user and password into HTTPS_PROXY'
-    : 'check HTTPS_PROXY and NO_PROXY'
-  throw new Error(`the proxy ${url.host} refused ${path} with status ${statusCode}: ${advice}`)
+    : 'check HTTPS_PROXY, or list the host in NO_PROXY'
+  throw new Error(`the proxy ${url.host} ${verb} ${path} with status ${statusCode}: ${advice}`)
 }
 
 /** Performs the client handshake. A failure closes `socket`. */

@@ -18,7 +18,6 @@ import { useOwnEdge } from '../../base/io/own-edge.ts'
 import { dialEdge, edgeOrigin, keyAt } from '../../base/io/pinned/dial.ts'
 import { noteSuffix } from '../../base/io/pinned/edge-hosts.ts'
 import { keyCertificate, keyText, processKey, remoteKeyOf } from '../../base/io/pinned/key-certificate.ts'
-import { onProxyBypass } from '../../base/io/proxy-warning.ts'
 import { createMeter } from '../../base/meter.ts'
 import { serverHost } from '../../base/text/server-host.ts'
 import type { Content } from '../../edge/dependencies.ts'
@@ -140,9 +139,7 @@ const proxied = '0.0.0.0'
 function useProxy(t: TestContext, proxy: string) {
   const env = { ...process.env, no_proxy: 'none', https_proxy: proxy }
   t.mock.property(process, 'env', env)
-  const warnings: string[] = []
-  onProxyBypass(text => warnings.push(text))
-  return { env, warnings }
+  return env
 }
 
 async function closedPort(t: TestContext): Promise<number> {
@@ -163,7 +160,7 @@ test('connections go through HTTPS_PROXY, whose password stays out of errors', a
     relayTo(edge.httpPort, [])(socket as Socket)
   })
   const port = await listen(t, proxy)
-  const { env, warnings } = useProxy(t, `ada:p%40ss@${address}:${port}`)
+  const env = useProxy(t, `ada:p%40ss@${address}:${port}`)
   assert.equal(await keyAt({ address: proxied, httpPort: 80 }, t.signal), edge.peerKey)
   assert.equal(targets[0], `${proxied}:443`)
   env.https_proxy = `http://ada:wrong@${address}:${port}`
@@ -173,62 +170,39 @@ test('connections go through HTTPS_PROXY, whose password stays out of errors', a
   refusal = 401
   const again = createHttpClient({ connectionsMax: 1 }).request(url, { bytesMax: 1 })
   await assert.rejects(again, /status 401: .*password/)
-  assert.deepEqual(warnings, [])
 })
 
-test('a useless HTTPS_PROXY is bypassed with one warning, and the key is still pinned', async t => {
+test('a useless HTTPS_PROXY is bypassed only for NO_PROXY, and the error names the cause', async t => {
   const edge = await startEdge(t)
   const answering = (status: number) =>
     listen(
       t,
       createHttpServer().on('connect', (_, socket) => socket.end(`HTTP/1.1 ${status} \r\n\r\n`)),
     )
-  const silent = createHttpServer().on('connect', ({ url }, socket) => {
-    socket.on('error', () => {}).resume()
-    // A dial fails only once its attempts at all ports have.
-    if (url !== `${proxied}:${edge.httpPort}`) socket.destroy()
-  })
+  const silent = createHttpServer().on('connect', (_, socket) => socket.on('error', () => {}).resume())
   const proxies: [scheme: string, port: number, reason: RegExp][] = [
     ['socks5', await closedPort(t), /not an http or https URL/],
     ['http', await closedPort(t), /did not connect/],
-    ['http', await answering(502), /cannot reach/],
+    ['http', await answering(502), /status 502.*NO_PROXY/],
     ['http', await answering(403), /refused/],
-    ['http', await listen(t, silent), /does not respond/],
   ]
-  const { env, warnings } = useProxy(t, '')
+  const env = useProxy(t, '')
   const place = { address: proxied, httpPort: edge.httpPort, httpsPort: 0 }
   for (const [scheme, port, reason] of proxies) {
     env.https_proxy = `${scheme}://ada:secret@${address}:${port}`
-    await assert.rejects(dialEdge({ ...place, peerKey: keyText(newKey()) }, t.signal), /expected key/)
-    const socket = await dialEdge({ ...place, peerKey: edge.peerKey }, t.signal)
-    assert.equal(remoteKeyOf(socket), edge.peerKey)
-    socket.destroy()
-    assert.equal(warnings.length, 1)
-    assert.match(warnings[0]!, reason)
-    assert.doesNotMatch(warnings.pop()!, /secret/)
+    const isNamed = ({ message }: Error) => reason.test(message) && !message.includes('secret')
+    await assert.rejects(dialEdge({ ...place, peerKey: edge.peerKey }, t.signal), isNamed)
   }
-})
-
-test('a proxy that reaches a host is not bypassed for a port that it refuses', async t => {
-  const [allowed, refused] = [await startEdge(t), await startEdge(t)]
-  const hasRefused = Promise.withResolvers<void>()
-  const proxy = createHttpServer().on('connect', async ({ url }, socket) => {
-    if (url !== `${proxied}:${allowed.httpPort}`)
-      return socket.end('HTTP/1.1 403 \r\n\r\n', hasRefused.resolve)
-    await hasRefused.promise
-    socket.write('HTTP/1.1 200 \r\n\r\n')
-    return relayTo(allowed.httpPort, [])(socket as Socket)
-  })
-  const { warnings } = useProxy(t, `${address}:${await listen(t, proxy)}`)
-  const outcomes = [allowed, refused].map(({ httpPort }) =>
-    openTcp(proxied, httpPort, t.signal).then(
-      socket => socket.destroy() && 'connected',
-      ({ message }: Error) => message,
-    ),
+  env.https_proxy = `${address}:${await listen(t, silent)}`
+  await assert.rejects(
+    openTcp(proxied, edge.httpPort, AbortSignal.timeout(100)),
+    /did not connect.*timed out/,
   )
-  assert.equal(await outcomes[0], 'connected')
-  assert.match(await outcomes[1]!, /refused/)
-  assert.deepEqual(warnings, [])
+  env.no_proxy = proxied
+  await assert.rejects(dialEdge({ ...place, peerKey: keyText(newKey()) }, t.signal), /expected key/)
+  const socket = await dialEdge({ ...place, peerKey: edge.peerKey }, t.signal)
+  assert.equal(remoteKeyOf(socket!), edge.peerKey)
+  socket!.destroy()
 })
 
 test('a proxy that inspects TLS and allows only names carries the API, but cannot read it', async t => {
@@ -249,7 +223,7 @@ test('a proxy that inspects TLS and allows only names carries the API, but canno
     relayTo(httpsPort, [])(socket as Socket)
   })
   const proxyAt = `${address}:${await listen(t, proxy)}`
-  const { env, warnings } = useProxy(t, `ada:secret@${proxyAt}`)
+  const env = useProxy(t, `ada:secret@${proxyAt}`)
   noteSuffix('cdn.example')
   const walled = { ...edge, address: proxied, httpPort: await closedPort(t), httpsPort: await closedPort(t) }
   await assert.rejects(
@@ -262,7 +236,6 @@ test('a proxy that inspects TLS and allows only names carries the API, but canno
   socket.destroy()
   const impostor = `${edge.peerKey.slice(0, 10)}${keyText(newKey()).slice(10)}`
   await assert.rejects(who({ ...walled, peerKey: impostor }), /does not have the expected key/)
-  assert.deepEqual(warnings, [])
 
   env.https_proxy = ''
   assert.equal(await who({ ...walled, address, httpsPort }), peerOf(), 'the same without HTTPS_PROXY')
@@ -273,11 +246,10 @@ test('a server calls its own edge at the listener, and without the proxy', async
   const edge = await startEdge(t)
   const [registered, listening] = [await closedPort(t), edge.httpPort]
   const outside = { ...edge, address: proxied, httpPort: registered, httpsPort: 0 }
-  const { env, warnings } = useProxy(t, `${address}:${await closedPort(t)}`)
+  const env = useProxy(t, `${address}:${await closedPort(t)}`)
   useOwnEdge({ address: proxied, hasAddress: false, listensAt: address, ports: [{ registered, listening }] })
   assert.equal(await who(outside), peerOf())
   assert.equal(await who({ ...outside, peerKey: undefined }), 'in clear')
-  assert.deepEqual(warnings, [])
   env.https_proxy = ''
   await assert.rejects(who({ ...outside, peerKey: undefined, isFromOutside: true }), unreachable)
 })

@@ -20,7 +20,7 @@ import {
 } from '../https-proxy.ts'
 import { listenAddressText } from '../listen.ts'
 import { reachedAt } from '../own-edge.ts'
-import { noteProxyFailure } from '../proxy-warning.ts'
+import { noteProxyFailure } from '../proxy-failure.ts'
 import { hostsOfEdge } from './edge-hosts.ts'
 import {
   isPinned,
