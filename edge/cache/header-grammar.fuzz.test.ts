@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { controlOf } from './cdn-cache-control.ts'
 import { parseHttpDate } from './http-date.ts'
 import { variantOf, varyNames } from './match-vary.ts'
-import { parseDirectives } from './parse-cache-control.ts'
-import { parseDictionary } from './structured-fields.ts'
+import { deltaSeconds, parseDirectives } from './parse-cache-control.ts'
 
 /** Random text made of typical parts of such fields and some invalid ones. */
 const pieces = (...words: string[]) =>
@@ -54,7 +54,7 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
     '*',
   )
   fc.assert(
-    fc.property(words, text => void parseDictionary(text)),
+    fc.property(words, text => void controlOf([['CDN-Cache-Control', text]])),
     { seed: 1 },
   )
   const bare = fc.oneof(
@@ -71,8 +71,14 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
             ? `?${Number(value)}`
             : String(value)
       const text = Object.entries(wanted).map(([key, value]) => `${key}=${written(value)};p=1`)
-      const read = parseDictionary(text.join(', '))!
-      assert.deepEqual(Object.fromEntries([...read].map(([key, { value }]) => [key, value])), { ...wanted })
+      const { directives } = controlOf([['CDN-Cache-Control', text.join(', ')]])
+      for (const [key, value] of Object.entries(wanted)) {
+        assert.equal(directives.has(key), value !== false)
+        assert.equal(
+          deltaSeconds(directives.get(key)),
+          typeof value === 'number' && value >= 0 ? value : undefined,
+        )
+      }
     }),
     { seed: 1 },
   )

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { controlOf } from './cdn-cache-control.ts'
 import { parseHttpDate } from './http-date.ts'
 import { deltaSeconds, parseDirectives, secondsOf } from './parse-cache-control.ts'
-import { parseDictionary } from './structured-fields.ts'
 
 const now = Date.UTC(2026, 10, 22, 12, 0, 0)
 
@@ -69,23 +69,26 @@ describe('HTTP dates (RFC 9110 §5.6.7)', () => {
   for (const text of bad) test(`no date: "${text}"`, () => assert.equal(parseHttpDate(text, now), undefined))
 })
 
-describe('dictionaries (RFC 9651 §4.2.2)', () => {
-  const good: [string, Record<string, unknown>][] = [
-    ['', {}],
-    ['max-age=60, no-store', { 'max-age': 60, 'no-store': true }],
-    ['a=1;x;y=2 ,\tb="q\\"\\\\";z', { a: 1, b: 'q"\\' }],
-    ['a=?0, b=tok/en, c=:aGk=:, d=1.5, e=-7', { a: false, b: 'tok/en', c: 'aGk=', d: 1.5, e: -7 }],
+describe('CDN-Cache-Control as a dictionary (RFC 9651 §4.2.2)', () => {
+  const read = (text: string) => controlOf([['CDN-Cache-Control', text]])
+  const good: [string, Record<string, number | undefined>][] = [
+    ['max-age=60, no-store', { 'max-age': 60, 'no-store': undefined }],
+    ['a=1;x;y=2 ,\tb="1";z', { a: 1, b: undefined }],
+    ['a=?0, b=tok/en, c=:aGk=:, d=1.5, e=-7', { b: undefined, c: undefined, d: undefined, e: undefined }],
     ['a=(1 "x";p  tok), b=()', { a: undefined, b: undefined }],
-    ['a=@1659578233, b=%"f%c3%bc"', { a: undefined, b: '%"f%c3%bc"' }],
+    ['b=%"f%c3%bc", a=@1659578233', { a: undefined, b: undefined }],
     ['a=1, b=2, a=3', { b: 2, a: 3 }],
   ]
   for (const [text, wanted] of good) {
-    test(text || 'an empty one', () => {
-      const got = [...parseDictionary(text)!].map(([key, { value }]) => [key, value])
-      assert.deepEqual(Object.fromEntries(got), wanted)
+    test(text, () => {
+      const seconds = [...read(text).directives].map(([name, value]) => [name, deltaSeconds(value)])
+      assert.deepEqual(Object.fromEntries(seconds), wanted)
     })
   }
   const bad = [
+    '',
+    'a=:a:',
+    'a=%"%ff"',
     'a=1,',
     ',a',
     'a=1 b',
@@ -107,5 +110,5 @@ describe('dictionaries (RFC 9651 §4.2.2)', () => {
     'a==1',
   ]
   for (const text of bad)
-    test(`rejected: ${JSON.stringify(text)}`, () => assert.equal(parseDictionary(text), undefined))
+    test(`rejected: ${JSON.stringify(text)}`, () => assert.equal(read(text).targeted, false))
 })
