@@ -1,4 +1,6 @@
 // An immutable map in the order of its keys. A change copies one path of a B+ tree, and shares the rest.
+//
+// `sorted-btree` cannot encode the nodes that two versions do not share, which is how a thread gets a change.
 
 interface Node {
   /** In an inner node, each key is the first one of a child. */

@@ -4,6 +4,7 @@
 // intervals, and with every edge that appears. Every receiver checks each statement itself, and skips what it refuses.
 
 import * as v from 'valibot'
+import { backoffDelayMs } from '../base/backoff.ts'
 import { boundedCache } from '../base/cache-bound.ts'
 import { within } from '../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../base/fault.ts'
@@ -109,7 +110,7 @@ const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
 
 export class StatementExchange {
   readonly #options: ExchangeOptions
-  readonly #refused = boundedCache<string, { until: number; pauseMs: number }>(100_000)
+  readonly #refused = boundedCache<string, { until: number; refusals: number }>(100_000)
   readonly #limiter = new RateLimiter(checks)
   readonly #pause = createYield(2, 1)
   /** Members that this edge has synced with since they appeared. */
@@ -217,8 +218,9 @@ export class StatementExchange {
   #remember(given: string): void {
     const { table, clock } = this.#options
     if (table.index.get(given) !== undefined) return
-    const pauseMs = Math.min(2 * (this.#refused.get(given)?.pauseMs ?? roundMs / 4), retryMsMax)
-    this.#refused.set(given, { until: clock.now() + pauseMs, pauseMs })
+    const refusals = this.#refused.get(given)?.refusals ?? 0
+    const pauseMs = backoffDelayMs(roundMs / 2, refusals, retryMsMax)
+    this.#refused.set(given, { until: clock.now() + pauseMs, refusals: refusals + 1 })
   }
 
   async #fetch(kind: string, label: string): Promise<void> {

@@ -1,10 +1,10 @@
 // Runs a task such as a flush for many callers: one run at a time, and the next one for all calls made during it.
 
 /** Returns a function whose promise settles with a run of `task` that started after the call. */
-export function batchRuns(task: () => Promise<void>): () => Promise<void> {
-  let running: Promise<void> = Promise.resolve()
-  let queued: Promise<void> | undefined
-  const start = (): Promise<void> => {
+export function batchRuns<T>(task: () => Promise<T>): () => Promise<T> {
+  let running: Promise<unknown> = Promise.resolve()
+  let queued: Promise<T> | undefined
+  const start = (): Promise<T> => {
     queued = undefined
     return (running = task())
   }

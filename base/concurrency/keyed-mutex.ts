@@ -1,4 +1,6 @@
 // Runs tasks with the same key one after the other; tasks with different keys run concurrently.
+//
+// `p-limit` and `async-mutex` have no keys, and a map of them would need as much code to forget idle ones.
 
 /** Runs `task` after all earlier tasks of `key` have ended, successfully or not, and returns its result. */
 export type KeyedMutex = <T>(key: string, task: () => Promise<T>) => Promise<T>

@@ -1,4 +1,6 @@
 // Limits the number of concurrent tasks for each key, with a bounded queue.
+//
+// A task of `p-limit` or `async-mutex` cannot leave the queue when its request is aborted.
 
 export interface KeyedSemaphore {
   /**

@@ -20,6 +20,7 @@ function mapLetters() {
 
 test('an item starts when a slot is free, and results keep the order of the items', async () => {
   const { started, results, finish } = mapLetters()
+  await setImmediate()
   assert.deepEqual([...started.keys()], ['a', 'b'])
   await finish('b')
   assert.deepEqual([...started.keys()], ['a', 'b', 'c'])
@@ -27,14 +28,15 @@ test('an item starts when a slot is free, and results keep the order of the item
   assert.deepEqual(await results, ['A', 'B', 'C', 'D'])
 })
 
-test('the first error rejects at once, and the other slots continue', async () => {
+test('the first error rejects at once, and no further item starts', async () => {
   const { started, results, finish } = mapLetters()
+  await setImmediate()
   const error = new Error('a failed')
   started.get('a')!.reject(error)
   await assert.rejects(results, error)
   assert.deepEqual([...started.keys()], ['a', 'b'])
   await finish('b')
-  assert.deepEqual([...started.keys()], ['a', 'b', 'c'])
+  assert.deepEqual([...started.keys()], ['a', 'b'])
 })
 
 test('no items give no results', async () => {

@@ -1,4 +1,6 @@
 // Waits for a promise for a limited time. The work is not cancelled.
+//
+// `p-timeout` takes no `Clock`, and its timer keeps the process alive.
 
 import type { Clock } from '../io/clock.ts'
 

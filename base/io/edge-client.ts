@@ -8,6 +8,7 @@ import { edgeApi, type RegisteredEdge } from '../api/edge.ts'
 import { requireRelease } from '../api/release.ts'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
+import { backoffDelayMs } from '../backoff.ts'
 import { Fault, isFault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
 import { delay } from './clock.ts'
@@ -103,7 +104,8 @@ const backoffMs = { first: 200, max: 2000, total: 20_000 }
 
 async function sendWithBackoff(edge: EdgeEndpoint, request: EdgeRequest): ReturnType<typeof send> {
   const endAt = performance.now() + Math.min(request.timeoutMs, backoffMs.total)
-  for (let pauseMs = backoffMs.first; ; pauseMs = Math.min(2 * pauseMs, backoffMs.max)) {
+  for (let refusals = 0; ; refusals++) {
+    const pauseMs = backoffDelayMs(backoffMs.first, refusals, backoffMs.max)
     const response = await send(edge, request)
     if (response.status !== 429 || performance.now() + pauseMs > endAt || request.signal?.aborted)
       return response

@@ -6,6 +6,8 @@
 //
 // A file that is copied slowly is incomplete in between. It counts as complete when it no longer changes and no program
 // has it open for writing. Where that is unknown, a longer pause decides.
+//
+// `chokidar` waits only for a constant size, and so reports half of a file whose copy has stalled.
 
 import { open, stat } from 'node:fs/promises'
 import { type Clock, realClock } from './clock.ts'

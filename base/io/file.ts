@@ -6,6 +6,8 @@
 // process stopped during a write stays behind; the first write into its folder by another process removes it. Rejected:
 // one fixed temporary name per file, which leaves nothing behind but mixes the content of two processes (two
 // deployments, tests that share compiled contracts).
+//
+// `write-file-atomic` takes no stream, does not flush the folder, and follows a link in place of the target.
 
 import { constants, type Stats, statSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises'

@@ -3,6 +3,8 @@
 // The file contains the owner's process id and start time. After a crash the id may belong to another process, which
 // has another start time. On systems without /proc, a live id alone counts as the owner. The file also contains the
 // inode of the folder, because a copy of a running edge's folder has a lock that is not its own.
+//
+// `proper-lockfile` judges a lock by its age, and so takes it from a process that is alive but stalled.
 
 import { link, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

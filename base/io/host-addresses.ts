@@ -1,4 +1,6 @@
 // The addresses of host names, cached for their TTL, and beyond it while the resolver fails (RFC 8767).
+//
+// `cacheable-lookup` has no stale answers, and no cache that threads share.
 
 import type { RecordWithTtl } from 'node:dns'
 import { lookup, Resolver } from 'node:dns/promises'

@@ -40,18 +40,20 @@ test('an abort ends a pause of the real clock, and no attempt follows', async ()
   assert.deepEqual([await waiting, attempts], [undefined, 1])
 })
 
-test('an action is repeated only after errors that may pass', async () => {
-  const run = (...errors: Error[]) =>
+test('an action is repeated only after errors that may pass, and within its limits', async () => {
+  const run = (limit: { attemptsMax: number } | { withinMs: number }, ...errors: Error[]) =>
     retry(
-      { withinMs: 20, pauseMs: 10, time: createTime() },
+      { ...limit, pauseMs: 1 },
       async () => {
         if (errors.length > 0) throw errors.shift()
         return false
       },
       error => error instanceof RangeError,
     )
-  const passing = ['1', '2', '3', '4'].map(text => new RangeError(text))
-  assert.equal(await run(...passing.slice(0, 2)), false)
-  await assert.rejects(run(...passing), { message: '3' })
-  await assert.rejects(run(new TypeError('lasting')), TypeError)
+  const passing = Array.from({ length: 20 }, (_, i) => new RangeError(`${i + 1}`))
+  assert.equal(await run({ attemptsMax: 3 }, ...passing.slice(0, 2)), false)
+  await assert.rejects(run({ attemptsMax: 3 }, ...passing), { message: '3' })
+  assert.equal(await run({ withinMs: 60_000 }, ...passing), false)
+  await assert.rejects(run({ withinMs: 0 }, ...passing), { message: '1' })
+  await assert.rejects(run({ withinMs: 60_000 }, new SyntaxError('lasting')), SyntaxError)
 })

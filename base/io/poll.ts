@@ -1,5 +1,6 @@
-// Repeats a check until it succeeds or its time is over.
+// Repeats a check until it succeeds or its time is over, and an action while it fails with a transient error.
 
+import pRetry from 'p-retry'
 import { delay, realClock } from './clock.ts'
 
 export interface PollRules {
@@ -31,22 +32,22 @@ export async function poll<T>(
   return undefined
 }
 
-/** Retries `action` while it fails with a transient error. Throws the last error on timeout. */
-export async function retry<T>(
-  rules: Omit<PollRules, 'signal'>,
+type RetryRules = Pick<PollRules, 'pauseMs' | 'pauseMsMax'> &
+  (Pick<PollRules, 'withinMs'> | { readonly attemptsMax: number })
+
+/** Throws the last error when the time or the attempts are used up. */
+export function retry<T>(
+  rules: RetryRules,
   action: () => Promise<T>,
   mayPass: (error: unknown) => boolean,
 ): Promise<T> {
-  let last: unknown
-  const done = await poll(rules, async () => {
-    try {
-      return { result: await action() }
-    } catch (error) {
-      if (!mayPass(error)) throw error
-      last = error
-      return undefined
-    }
+  return pRetry(() => action(), {
+    ...('withinMs' in rules
+      ? { maxRetryTime: rules.withinMs, retries: Infinity }
+      : { retries: rules.attemptsMax - 1 }),
+    minTimeout: rules.pauseMs,
+    maxTimeout: rules.pauseMsMax ?? rules.pauseMs,
+    factor: 1.5,
+    shouldRetry: ({ error }) => mayPass(error),
   })
-  if (done === undefined) throw last
-  return done.result
 }

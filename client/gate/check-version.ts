@@ -1,6 +1,7 @@
 // Compares a version with the live one, and takes the findings to the gate.
 
 import type { CID } from 'multiformats/cid'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
@@ -135,9 +136,7 @@ async function splitByLive(flaw: Flaw, live: VersionFiles): Promise<Finding[]> {
   const warning = { ...flaw, advice, isWarning: true }
   const { paths } = flaw
   if (paths === undefined) return [(await isLive('')) ? warning : flaw]
-  const areLive: (boolean | undefined)[] = []
-  for (let i = 0; i < paths.length; i += lookupsAtOnce)
-    areLive.push(...(await Promise.all(paths.slice(i, i + lookupsAtOnce).map(isLive))))
+  const areLive = await mapConcurrently(paths, lookupsAtOnce, isLive)
   if (flaw.isLoss) return [{ ...flaw, paths: paths.filter((_, i) => areLive[i] !== false) }]
   return [
     { ...warning, paths: paths.filter((_, i) => areLive[i]) },

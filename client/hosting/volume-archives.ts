@@ -1,6 +1,6 @@
 // Moves a volume of an application to and from a tar archive on this machine.
 
-import { open, rename, rm } from 'node:fs/promises'
+import { open, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { PassThrough, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -8,7 +8,7 @@ import { finished } from 'node:stream/promises'
 import { completeTar } from '../../base/complete-tar.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
-import { syncFolder, unwritten } from '../../base/io/file.ts'
+import { renameWhole, unwritten } from '../../base/io/file.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { type MachineAccess, type MachineRequest, type Streams, withMachine } from './machine-access.ts'
 import { nextBackupFile, pruneBackups } from './volume-backups.ts'
@@ -34,8 +34,7 @@ async function save(machine: MachineAccess, volume: string, file: string) {
   try {
     await transfer(machine, { kind: 'export', volume }, { input: () => [], output })
     await finished(output.end())
-    await rename(draft, file)
-    await syncFolder(dirname(file))
+    await renameWhole(draft, file)
   } finally {
     output.destroy()
     await rm(draft, { force: true })

@@ -1,10 +1,9 @@
 // The stored values, databases and buckets of a site.
 
-import { rename, rm, writeFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { readWholeFile, unwritten } from '../../base/io/file.ts'
+import { readWholeFile, writeWhole } from '../../base/io/file.ts'
 import { listed } from '../../base/text/counted.ts'
 import { objectsApi, putBytesMax } from '../../services/functions/api/objects.ts'
 import type { SqlValue } from '../../services/key-value/api/database-operations.ts'
@@ -259,17 +258,7 @@ export async function listObjects(request: Omit<ObjectRequest, 'key'> & KeyRange
 
 /** Writes an object to a file. An incomplete download does not replace the file. Faults as `getObject`. */
 export async function downloadObject(request: ObjectRequest & { readonly file: string }): Promise<void> {
-  const { key, file } = request
-  const draft = `${file}.half`
-  try {
-    await withBucket(request, bucket =>
-      writeFile(draft, bucket.get(key))
-        .then(() => rename(draft, file))
-        .catch(cause => Promise.reject(isFault(cause) ? cause : unwritten(file, cause))),
-    )
-  } finally {
-    await rm(draft, { force: true }).catch(() => {})
-  }
+  await withBucket(request, bucket => writeWhole(request.file, bucket.get(request.key)))
 }
 
 /** Reads a whole object into memory. Faults: content/*, access/denied. */

@@ -1,6 +1,7 @@
 // What an owner can know about the edges that may be paid: their entries, their prices, and what others report of them.
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Candidate } from '../../registry-contract/payments/choose-edges.ts'
@@ -23,11 +24,8 @@ const peerCount = 3
 /** Score of an unknown edge. */
 const neutralScore = 0.6
 
-export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = []
-  for (let i = 0; i < items.length; i += batchSize)
-    results.push(...(await Promise.all(items.slice(i, i + batchSize).map(work))))
-  return results
+export function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  return mapConcurrently(items, batchSize, work)
 }
 
 /** Returns all registered edges, oldest first. Faults of the chain. */

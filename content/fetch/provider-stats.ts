@@ -8,6 +8,7 @@
 // expected queue). So the nearest provider is queried first, and a file of many blocks is spread over several providers
 // in proportion to their rates. Providers that are still fetching the site come last.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { boundedCache } from '../../base/cache-bound.ts'
 import { LatencyQuantiles } from './latency-quantiles.ts'
 import type { Provider } from './provider-lookup.ts'
@@ -19,8 +20,7 @@ export type ProviderStatsOptions = {
 }
 
 const backOffMs = 1000
-/** The back-off grows from 1 s to 32 s. */
-const doublingsMax = 5
+const backOffMsMax = 32_000
 /** How long blocks are requested one by one after a failed batch. */
 const singleMs = 10_000
 const providersMax = 10_000
@@ -102,8 +102,7 @@ export class ProviderStats {
   failed(id: string, now: number): void {
     const entry = this.#entryOf(id)
     entry.end(now)
-    entry.behindUntil = now + backOffMs * 2 ** Math.min(entry.failures, doublingsMax)
-    entry.failures++
+    entry.behindUntil = now + backoffDelayMs(backOffMs, entry.failures++, backOffMsMax)
   }
 
   mismatched(id: string, now: number): void {

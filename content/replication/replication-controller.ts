@@ -14,6 +14,7 @@
 // without providers do not delay the others.
 
 import type { CID } from 'multiformats/cid'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Meter } from '../../base/meter.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
@@ -196,24 +197,27 @@ function createSchedule({
   startDelayMs,
   named,
 }: Pick<ReplicationOptions, 'retryMs' | 'startDelayMs' | 'named'>) {
-  /** By root. `pauseMs` is absent until the first failure. */
-  const planned = new Map<string, { readonly pauseMs?: number; readonly dueAt: number }>()
+  /** By root. */
+  const planned = new Map<string, { readonly failures: number; readonly dueAt: number }>()
   return {
     succeeded: (root: string): void => void planned.delete(root),
     failed(root: string, fault: Fault, now: number): void {
-      const before = planned.get(root)?.pauseMs ?? retryMs / 2
+      const failures = planned.get(root)?.failures ?? 0
       // A root never changes, so one that is too large stays so.
       const isFinal = fault.code === 'bytes/too-large'
-      const pauseMs = isFinal ? Number.POSITIVE_INFINITY : Math.min(2 * before, pauseFactorMax * retryMs)
-      planned.set(root, { pauseMs, dueAt: now + pauseMs })
+      const pauseMs = isFinal
+        ? Number.POSITIVE_INFINITY
+        : backoffDelayMs(retryMs, failures, pauseFactorMax * retryMs)
+      planned.set(root, { failures: failures + 1, dueAt: now + pauseMs })
     },
     /** Returns the roots that can be fetched now, in the order in which they should be. */
     due(roots: readonly string[], now: number): string[] {
       for (const root of planned.keys()) if (!named.has(root)) planned.delete(root)
-      for (const root of roots) if (!planned.has(root)) planned.set(root, { dueAt: now + startDelayMs })
+      for (const root of roots)
+        if (!planned.has(root)) planned.set(root, { failures: 0, dueAt: now + startDelayMs })
       const rank = (root: string): number => {
-        const { pauseMs, dueAt } = planned.get(root)!
-        return pauseMs === undefined ? 0 : dueAt
+        const { failures, dueAt } = planned.get(root)!
+        return failures === 0 ? 0 : dueAt
       }
       return roots.filter(root => planned.get(root)!.dueAt <= now).sort((a, b) => rank(a) - rank(b))
     },

@@ -4,6 +4,7 @@
 // removes. When the name of a stored site changes, the root block of the new version is fetched at once, so that an
 // edge that cannot get it withdraws from the site before visitors ask.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -91,7 +92,7 @@ export class ServedVersions {
 
   /** Reports that no provider delivered a block of `root`. The block is requested until one does. */
   blockMissing(root: string, cid: string): void {
-    if (this.#markUnreachable(root)) this.#retry(root, cid, retryMs)
+    if (this.#markUnreachable(root)) this.#retry(root, cid, 0, retryMs)
   }
 
   /** Returns the known labels that point to these roots. */
@@ -165,15 +166,15 @@ export class ServedVersions {
     void attempt()
   }
 
-  #retry(root: string, cid: string, pauseMs: number): void {
+  #retry(root: string, cid: string, failures: number, pauseMsMax: number): void {
     const labels = this.#unreachable.get(root)
-    this.#options.clock.after(pauseMs, async () => {
+    this.#options.clock.after(backoffDelayMs(retryMs, failures, pauseMsMax), async () => {
       if (this.#isClosed || this.#unreachable.get(root) !== labels) return
       const current = [...labels!].filter(label => this.#follow(label)?.root === root)
       if (current.length === 0 || (await this.#arrives(root, cid))) return this.#markReachable(root)
       if (this.#unreachable.get(root) !== labels) return
       const isStored = current.some(label => this.#storesEarlier(label))
-      this.#retry(root, cid, Math.min(2 * pauseMs, isStored ? retryMsMax.stored : retryMsMax.other))
+      this.#retry(root, cid, failures + 1, isStored ? retryMsMax.stored : retryMsMax.other)
     })
   }
 

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
+import { batchRuns } from '../../base/concurrency/batched-runs.ts'
 import { listenTcp } from '../../base/io/listen.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
 import { behind } from '../../config/web-server.ts'
@@ -66,20 +67,10 @@ export async function serveCertificatesToCaddy(
 
 /** The tables have a line for each connection of the machine, so a burst shares one read that begins after it. */
 function sharedReads(): () => Promise<string> {
-  let running: Promise<unknown> = Promise.resolve()
-  let next: Promise<string> | undefined
-  const read = async (): Promise<string> => {
-    next = undefined
+  return batchRuns(async () => {
     const ipv6 = await readFile('/proc/self/net/tcp6', 'latin1').catch(() => '')
     return ipv6 + (await readFile('/proc/self/net/tcp', 'latin1'))
-  }
-  return () => {
-    if (next === undefined) {
-      next = running.then(read)
-      running = next.catch(() => {})
-    }
-    return next
-  }
+  })
 }
 
 /**

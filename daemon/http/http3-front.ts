@@ -11,6 +11,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
@@ -120,7 +121,7 @@ class Front implements AsyncDisposable {
   readonly #launch: Launch
   #child: ChildProcess | undefined
   #ended: Promise<void> = Promise.resolve()
-  #pauseMs = restartMs.first
+  #failures = 0
   #cancel = (): void => {}
   #isStopping = false
   #bound: readonly ListenAddress[] = []
@@ -159,9 +160,9 @@ class Front implements AsyncDisposable {
   }
 
   #retry(what: string, message: string): void {
-    this.#context.log.error({ program: this.#options.program, what, retryMs: this.#pauseMs }, message)
-    this.#cancel = realClock.after(this.#pauseMs, () => void this.#start())
-    this.#pauseMs = Math.min(2 * this.#pauseMs, restartMs.most)
+    const retryMs = backoffDelayMs(restartMs.first, this.#failures++, restartMs.most)
+    this.#context.log.error({ program: this.#options.program, what, retryMs }, message)
+    this.#cancel = realClock.after(retryMs, () => void this.#start())
   }
 
   #spawn(): void {
@@ -192,7 +193,7 @@ class Front implements AsyncDisposable {
     this.#ended = new Promise<void>(resolve => child.once('close', () => resolve())).then(() => {
       if (this.#isStopping) return
       onChange(false)
-      if (realClock.now() - startedAt > restartMs.most) this.#pauseMs = restartMs.first
+      if (realClock.now() - startedAt > restartMs.most) this.#failures = 0
       this.#retry(lastLine, 'HTTP/3 is off, because its proxy has exited')
     })
   }

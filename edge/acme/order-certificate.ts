@@ -6,6 +6,7 @@
 // the authority is notified, and always withdrawn, so a failed order leaves nothing behind. An order of an earlier
 // run continues where it stopped.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type AcmeResponse, authorityError, PauseFault, retryAfterMs, type Session } from './acme-session.ts'
 
@@ -175,8 +176,7 @@ async function poll(
     if (wanted.includes(status as string)) return answer
     if (status !== 'pending' && status !== 'processing' && status !== 'ready') throw orderError(url, answer)
     // Short at first, because a validation takes between a moment and a minute.
-    const own = Math.min(pauseMs, 100 * 2 ** round)
-    const ms = retryAfterMs(reply, now(), pauseMsMax) ?? own
+    const ms = retryAfterMs(reply, now(), pauseMsMax) ?? backoffDelayMs(100, round, pauseMs)
     if (now() + ms > deadline)
       throw new Fault('net/unreachable', `the authority did not finish in time (status ${status}): ${url}`)
     await pause(ms)

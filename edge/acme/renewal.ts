@@ -7,6 +7,7 @@
 // authority that proposes "now" for every certificate gets an order each fiftieth of a validity, which is less than the
 // limits of authorities (five of a name in a week).
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Random } from '../../base/random.ts'
 import { dayMs } from '../../base/time-units.ts'
@@ -90,6 +91,5 @@ const unstartedBackoffMsMax = 20_000
  */
 export function backoffMs(failures: number, hasBegun: boolean, random: Random): number {
   const [firstMs, msMax] = hasBegun ? [minuteMs, dayMs] : [unstartedBackoffMs, unstartedBackoffMsMax]
-  const ms = Math.min(firstMs * 2 ** Math.min(failures - 1, 15), msMax)
-  return ms * (0.75 + random.next() / 2)
+  return backoffDelayMs(firstMs, failures - 1, msMax) * (0.75 + random.next() / 2)
 }

@@ -4,6 +4,7 @@
 // nginx: the origin has probably closed it as idle. After a failed connection the origin is not contacted for a
 // back-off time that doubles; clients get an error at once instead of waiting one after the other.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Meter } from '../../base/meter.ts'
@@ -69,7 +70,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     else if (health !== undefined && !isBackingOff()) {
       const failures = health.get('failures')
       health.setText('cause', outcome.what.slice(0, causeLengthMax))
-      health.set('until', now() + Math.min(backoffMaxMs, backoffMs * 2 ** failures))
+      health.set('until', now() + backoffDelayMs(backoffMs, failures, backoffMaxMs))
       health.set('failures', failures + 1)
     }
   }

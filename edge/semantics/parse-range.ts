@@ -3,6 +3,8 @@
 // An invalid range is ignored, as the RFC requires; a range outside the file gets 416. Many small or overlapping ranges
 // could make one request send a file many times (CVE-2011-3192); then the whole file is sent, which RFC 9110 §14.2
 // allows.
+//
+// `range-parser` refuses a suffix that is longer than the file, for which §14.1.2 demands the whole file.
 
 import { errorPage } from '../error-page.ts'
 import type { IngressResponse } from './message.ts'

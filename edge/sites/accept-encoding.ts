@@ -2,6 +2,8 @@
 //
 // At equal weight Brotli precedes Zstandard and gzip: a variant is made once and sent often, so size counts more than
 // compression time.
+//
+// `negotiator` does not know `x-gzip` (§8.4.1.3), and accepts invalid weights.
 
 import { memoized } from '../semantics/memoized.ts'
 

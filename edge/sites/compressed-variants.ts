@@ -6,6 +6,7 @@
 
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -123,10 +124,7 @@ export function createVariants(options: VariantsOptions): Variants {
       const work = () => runQuickly(original, coding, networkOf(address, 32))
       // Without a time limit, a client must not wait in the queue of another one.
       if (waitMs === undefined) return work()
-      return new Promise((resolve, reject) => {
-        const cancel = clock.after(waitMs, () => resolve(undefined))
-        void quickRuns.join(`${original.cid} ${coding}`, work).then(resolve, reject).finally(cancel)
-      })
+      return within(clock, waitMs, quickRuns.join(`${original.cid} ${coding}`, work))
     },
   }
 }

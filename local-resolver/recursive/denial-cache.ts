@@ -3,6 +3,7 @@
 //
 // Only NSEC is used. Its records are sorted by name, so that the one for a question is found by binary search.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { canonicalKey, foldCase, type Name, parentOf } from '../../resolver/wire/name.ts'
@@ -71,13 +72,7 @@ function bytesOf({ data, signatures }: Rrset): number {
 
 /** The index of the last link whose key is not after `key`; -1 if all are. */
 function indexOf(links: readonly Link[], key: string): number {
-  let [low, high] = [0, links.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (links[middle]!.key <= key) low = middle + 1
-    else high = middle
-  }
-  return low - 1
+  return firstIndex(links.length, at => links[at]!.key > key) - 1
 }
 
 function insert(zone: Zone, set: Rrset): void {

@@ -1,9 +1,10 @@
 // Decides whose condition is read next: that of each member whose incarnation has changed, and regularly one more.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import type { PeerId } from '../peer-id.ts'
 
 type Incarnation = { readonly id: PeerId; readonly incarnation: number }
-type Entry = { incarnation: number; dueAt: number; pauseMs: number; isRead: boolean }
+type Entry = { incarnation: number; dueAt: number; tries: number; isRead: boolean }
 
 const readsMax = 16
 const retryMs = 1000
@@ -28,8 +29,7 @@ export class ReadSchedule {
       due.push({ id, incarnation: entry.incarnation })
       if (entry.isRead) this.#regularAt = now + regularMs
       entry.isRead = false
-      entry.dueAt = now + entry.pauseMs
-      entry.pauseMs = Math.min(2 * entry.pauseMs, retryMsMax)
+      entry.dueAt = now + backoffDelayMs(retryMs, entry.tries++, retryMsMax)
     }
     return { due, gone }
   }
@@ -37,14 +37,14 @@ export class ReadSchedule {
   succeeded(id: PeerId, incarnation: number): void {
     if (this.#entries.get(id)?.incarnation !== incarnation) return
     this.#entries.delete(id)
-    this.#entries.set(id, { incarnation, dueAt: 0, pauseMs: retryMs, isRead: true })
+    this.#entries.set(id, { incarnation, dueAt: 0, tries: 0, isRead: true })
   }
 
   #update(members: readonly Incarnation[], now: number): PeerId[] {
     this.#members = members
     for (const { id, incarnation } of members)
       if (this.#entries.get(id)?.incarnation !== incarnation)
-        this.#entries.set(id, { incarnation, dueAt: now, pauseMs: retryMs, isRead: false })
+        this.#entries.set(id, { incarnation, dueAt: now, tries: 0, isRead: false })
     const present = new Set(members.map(({ id }) => id))
     const gone = [...this.#entries.keys()].filter(id => !present.has(id))
     for (const id of gone) this.#entries.delete(id)

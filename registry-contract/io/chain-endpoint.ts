@@ -1,6 +1,7 @@
 // The requests to one endpoint for following a chain.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { fromHex, toHex } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
@@ -32,7 +33,7 @@ export function createChain(rpc: Rpc): Chain {
       const { message } = answer.refusal
       if (!unknownBlock.test(message) || tries === unknownBlockTries)
         throw new Fault('chain/unreachable', `${rpc.host} refused eth_getLogs: ${message}.`)
-      await delay(unknownBlockPauseMs * 2 ** tries)
+      await delay(backoffDelayMs(unknownBlockPauseMs, tries, Infinity))
     }
   }
   return {

@@ -4,6 +4,7 @@
 // until the next one grows.
 
 import { createReadStream, existsSync } from 'node:fs'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { readBytes, writeWhole } from '../../base/io/file.ts'
@@ -11,11 +12,8 @@ import type { Registry } from '../names/registry.ts'
 
 /** Writing the checkpoint of a million names takes a second, and may take at most a fiftieth of the time. */
 const writeShare = 50
-/**
- * After failures the time between two writes doubles up to seven times, to 11 min, because a full disk seldom
- * recovers quickly.
- */
-const doublingsMax = 7
+/** After failures the time between two writes grows to 11 min, because a full disk seldom recovers quickly. */
+const restFactorMax = 128
 /** Two million names of at most 223 bytes, and as much again for edges, claims and the journal. */
 const checkpointBytesMax = 1024 * 1024 * 1024
 
@@ -70,7 +68,7 @@ export function createCheckpointFile(
         failures++
         throw error
       } finally {
-        const restMs = options.checkpointMs * 2 ** Math.min(failures, doublingsMax)
+        const restMs = backoffDelayMs(options.checkpointMs, failures, restFactorMax * options.checkpointMs)
         dueAt = clock.now() + Math.max(restMs, writeShare * (clock.now() - startedAt))
       }
     })

@@ -9,6 +9,7 @@
 // WebSocket, which need the same polling for missed events.
 
 import { randomBytes } from 'node:crypto'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, delay, realClock } from '../../base/io/clock.ts'
 import type { Meter } from '../../base/meter.ts'
@@ -345,7 +346,7 @@ export class Follower {
       this.#options.schedule?.failed()
       onFault(error)
       for (const onRound of [...this.#waiting]) onRound(error)
-      return Math.min(pollMs * 2 ** Math.min(this.#failures++, 10), backoffMaxMs)
+      return backoffDelayMs(pollMs, this.#failures++, backoffMaxMs)
     }
   }
 

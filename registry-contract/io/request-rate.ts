@@ -4,6 +4,8 @@
 // between requests, each accepted one reduces it a little. After a rejection the endpoint is not used for as long as it
 // asks, or for a growing time.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
+
 const spacingMsMin = 20
 /** Two requests a second are enough to follow Ethereum. */
 const spacingMsMax = 500
@@ -43,7 +45,7 @@ export function createRequestRate(): RequestRate {
     rejected(now, waitMs) {
       // Requests that were under way together are rejected together, and count as one rejection.
       if (pauseMs(now) > 0) return
-      const ownMs = pauseMsMin * 2 ** Math.min(rejections++, 10)
+      const ownMs = backoffDelayMs(pauseMsMin, rejections++, pauseMsMax)
       pauseEndsAt = now + Math.min(Math.max(waitMs ?? ownMs, pauseMsMin), pauseMsMax)
       spacingMs = Math.min(Math.max(2 * spacingMs, spacingMsMin), spacingMsMax)
       nextAt = pauseEndsAt

@@ -8,6 +8,7 @@
 // Two endpoints are a special case: a second one must not make an edge depend on both. While one of the two is silent
 // or far behind, the other decides alone, as it would without the second.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 
 export type EndpointState = 'good' | 'lagging' | 'lying' | 'silent' | 'unknown'
@@ -208,7 +209,7 @@ export class Voting<Endpoint extends { readonly host: string }> {
       if (fault.code === 'bytes/too-large') member.answered(now())
       else {
         this.mark(member, fault.code === 'bytes/malformed' ? 'lying' : 'silent', fault.message)
-        member.pausedUntil = now() + Math.min(pauseMsMin * 2 ** Math.min(member.failures++, 10), pauseMsMax)
+        member.pausedUntil = now() + backoffDelayMs(pauseMsMin, member.failures++, pauseMsMax)
       }
       return { member, fault }
     } finally {

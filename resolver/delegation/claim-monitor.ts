@@ -11,6 +11,7 @@
 // Anybody can claim any domain, so unconfirmed claims must be cheap: before the first look-up only the domain is
 // stored, and after a failed one only the kind of result.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { toHex } from '../../base/bytes.ts'
 import type { Random } from '../../base/random.ts'
 import {
@@ -249,7 +250,7 @@ export class ClaimMonitor<C extends Claim = Claim> {
       const restMs = Math.min(refreshMaxMs, Math.max(refreshMinMs, 1000 * delegation.ttlS))
       const isAwaited = claim.isAdded && delegation.pending !== undefined
       one.waits = isAwaited ? one.waits + 1 : 0
-      const waitMs = Math.min(refreshMinMs, retryMs * 2 ** Math.floor(one.waits / waitsPerInterval))
+      const waitMs = backoffDelayMs(retryMs, Math.floor(one.waits / waitsPerInterval), refreshMinMs)
       this.#plan(one, now + this.#jittered(isAwaited || this.#needsRepair(one) ? waitMs : restMs))
       return changes
     }
@@ -264,8 +265,7 @@ export class ClaimMonitor<C extends Claim = Claim> {
     }
     const changes = this.#setConfirmed(one, undefined)
     if (!isNotable(one)) one.result = undefined
-    this.#plan(one, now + this.#jittered(Math.min(refreshMaxMs, retryMs * 2 ** one.failures)))
-    one.failures = Math.min(one.failures + 1, 20)
+    this.#plan(one, now + this.#jittered(backoffDelayMs(retryMs, one.failures++, refreshMaxMs)))
     return changes
   }
 

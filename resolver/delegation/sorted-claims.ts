@@ -2,6 +2,7 @@
 // two lists are compared by identity in one pass: some milliseconds for 200,000 claims, without a table that must be
 // filled at every block.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import type { Claim } from './evaluate-claims.ts'
 
 /** Returns the domains whose claims differ between two lists. */
@@ -31,12 +32,7 @@ function compare(a: Claim, b: Claim): number {
 
 /** Returns the claims to `domain` from a sorted list. */
 export function claimsTo<C extends Claim>(claims: readonly C[], domain: string): readonly C[] {
-  let from = 0
-  for (let end = claims.length; from < end; ) {
-    const middle = (from + end) >> 1
-    if (claims[middle]!.name < domain) from = middle + 1
-    else end = middle
-  }
+  const from = firstIndex(claims.length, at => claims[at]!.name >= domain)
   let to = from
   while (claims[to]?.name === domain) to++
   return claims.slice(from, to)

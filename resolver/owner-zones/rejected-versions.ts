@@ -1,5 +1,6 @@
 // Rejected versions of owner zones: the reason, and the time of the next attempt.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import type { Fault } from '../../base/fault.ts'
 import type { Refusal, ValidatedZone } from '../dnssec/validate-publication.ts'
 import { isLaterSerial } from '../zone/serial.ts'
@@ -19,9 +20,9 @@ export function pauseMs(refusal: Refusal, failures: number): number {
     case 'foreign':
       return Number.POSITIVE_INFINITY
     case 'missing':
-      return Math.min(retryMs * 2 ** failures, retryMsMax)
+      return backoffDelayMs(retryMs, failures, retryMsMax)
     case 'too slow':
-      return Math.min(retryMsMax * 2 ** failures, slowRetryMsMax)
+      return backoffDelayMs(retryMsMax, failures, slowRetryMsMax)
     default:
       return retryMsMax
   }

@@ -4,6 +4,7 @@
 // An edge without funds or without an endpoint still serves, and retries until it is registered.
 
 import { join } from 'node:path'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { toHex } from '../../base/bytes.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -131,7 +132,7 @@ function watchEntry(
 ): void {
   let restoreAt: number | undefined
   // The pause grows, so that two servers with one identity do not spend their funds on replacing the entry.
-  let pauseMs = restoreMs
+  let restores = 0
   const check = async (): Promise<void> => {
     const entry = foreignEntry()
     if (entry === undefined) {
@@ -141,10 +142,11 @@ function watchEntry(
     }
     if (entry === undefined || !wasHere) return
     problems.set('twin', `another server with the identity of this edge has registered ${entry.address}`)
-    if (restoreAt === undefined || (await findRunning(entry, registry))) restoreAt = realClock.now() + pauseMs
+    if (restoreAt === undefined || (await findRunning(entry, registry)))
+      restoreAt = realClock.now() + backoffDelayMs(restoreMs, restores, restoreMsMax)
     if (realClock.now() < restoreAt) return
     log.warn({ address: entry.address }, 'nothing runs at the registered address: restoring the entry')
-    pauseMs = Math.min(2 * pauseMs, restoreMsMax)
+    restores++
     restoreAt = undefined
     await update()
   }
@@ -171,7 +173,7 @@ async function updateEntry(
   const waits = await mustWait()
   const registered = (async () => {
     while (!stopped.signal.aborted && (await mustWait())) await delay(watchMs, stopped.signal)
-    for (let retryMs = retryMsMin; !stopped.signal.aborted; retryMs = Math.min(2 * retryMs, retryMsMax)) {
+    for (let failures = 0; !stopped.signal.aborted; failures++) {
       try {
         if (currentEntry(chain, endpoint)) return
         const owner = await registerInProcess(registrationOf(context, chain, endpoint, key), identity.sign)
@@ -184,13 +186,14 @@ async function updateEntry(
         // An edge of a private network has no other usual reason to be without an entry.
         const isRefused = chain.builtIn && !isFault(error, 'chain/unreachable')
         // After a restore, the operator waits for this entry, which can be made only after the failover.
-        if (chain.builtIn && !isRefused) retryMs = retryMsMin
+        if (chain.builtIn && !isRefused) failures = 0
+        const retryMs = backoffDelayMs(retryMsMin, failures, retryMsMax)
         log.error(
           { what, hint: isRefused ? removedHint : hint, againInS: retryMs / 1000 },
           'this edge is not registered, so DNS does not list it',
         )
+        await delay(retryMs, stopped.signal)
       }
-      await delay(retryMs, stopped.signal)
       // A copy that was cut off reaches the chain and its original at the same time.
       const { registry } = chain.follower
       const entry = entryElsewhere(context.settings, registry, identity.publicKey)

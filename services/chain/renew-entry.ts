@@ -1,5 +1,6 @@
 // Renews this edge's entry in an open network, and warns while there is still time to send it gas.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { quantity } from '../../registry-contract/io/log-reader.ts'
@@ -39,7 +40,7 @@ export class EntryRenewal {
   readonly #options: RenewalOptions
   /** The last attempt, and the renewal that it was to replace. */
   #attempt: { readonly block: number | undefined; readonly againAt: number } | undefined
-  #pauseMs = retryMs.min
+  #tries = 0
   #failure: string | undefined
   #shortage: string | undefined
   #priceAt = Number.NEGATIVE_INFINITY
@@ -59,7 +60,7 @@ export class EntryRenewal {
     if (at === undefined && entry.renewedBlock !== undefined) return
     if (at === undefined || date >= at + lapseMs - spike.spareMs) await this.#renew(entry)
     else if (date >= at + renewalMs) await this.#renewIfCheap(entry)
-    else [this.#attempt, this.#failure, this.#pauseMs, this.#priceAt] = [undefined, undefined, retryMs.min, 0]
+    else [this.#attempt, this.#failure, this.#tries, this.#priceAt] = [undefined, undefined, 0, 0]
     if (now() >= this.#balanceAt) await this.#checkBalance(entry)
     const tense = at !== undefined && date >= at + lapseMs ? 'lapsed' : 'lapses'
     const end = at === undefined ? '' : `, and ${tense} on ${dayOf(at + lapseMs)}`
@@ -103,8 +104,7 @@ export class EntryRenewal {
       this.#failure = undefined
       this.#attempt = { block, againAt: now() + repeatMs }
     } catch (error) {
-      this.#attempt = { block, againAt: now() + this.#pauseMs }
-      this.#pauseMs = Math.min(2 * this.#pauseMs, retryMs.max)
+      this.#attempt = { block, againAt: now() + backoffDelayMs(retryMs.min, this.#tries++, retryMs.max) }
       if (!isFault(error)) throw error
       this.#failure = error.message.replace(/\.$/, '')
     }

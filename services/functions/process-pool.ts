@@ -4,6 +4,7 @@
 // equal share, and a site pauses after a runaway, longer each time.
 
 import { LRUCache } from 'lru-cache'
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { roomCheckMs, roomWaitMs } from '../process-memory.ts'
@@ -32,7 +33,7 @@ interface Pause {
   /** The paused version; another one may run at once. */
   readonly version: string
   readonly untilAt: number
-  readonly lastMs: number
+  readonly repeats: number
 }
 
 type Shortage = 'share' | 'processes' | 'memory'
@@ -195,8 +196,8 @@ export class ProcessPool<Process extends PooledProcess> {
     const slot = slotOf(site)
     const now = this.#options.clock.now()
     const last = this.#pauses.get(slot)
-    const isRepeated = last !== undefined && now - last.untilAt < pauseMsMax
-    const lastMs = isRepeated ? Math.min(pauseMsMax, 2 * last.lastMs) : pauseMs
-    this.#pauses.set(slot, { fault, version: versionOf(site), untilAt: now + lastMs, lastMs })
+    const repeats = last !== undefined && now - last.untilAt < pauseMsMax ? last.repeats + 1 : 0
+    const untilAt = now + backoffDelayMs(pauseMs, repeats, pauseMsMax)
+    this.#pauses.set(slot, { fault, version: versionOf(site), untilAt, repeats })
   }
 }

@@ -1,5 +1,6 @@
 // One service under supervision: its state, its restart policy, and the orders of its owner.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import type { ServiceExit, ServiceState } from './api.ts'
 import type { ContainerHealth } from './container-health.ts'
 import type { FullService } from './sealed-services.ts'
@@ -104,7 +105,7 @@ export class Program {
     if (now >= this.startedAt + stableMs) this.quickExits = 0
     this.phase = restarts ? 'restarting' : 'exited'
     this.isCompleted = isSuccess && !restarts
-    this.restartAt = now + Math.min(pauseMsMax, 1000 * 2 ** this.quickExits++)
+    this.restartAt = now + backoffDelayMs(1000, this.quickExits++, pauseMsMax)
     this.health = undefined
   }
 

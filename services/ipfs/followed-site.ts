@@ -5,6 +5,7 @@
 // other site. An edge changes to a version only when some edge stores all of it. A source that fails therefore leaves
 // the last version online.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
 import type { FollowingState } from './api/following.ts'
@@ -48,7 +49,7 @@ export class FollowedSite {
   #lookUpFault: Fault | undefined
   #fetchFault: Fault | undefined
   #lookUpAt = 0
-  #lookUpPauseMs = 0
+  #lookUpFailures = 0
   #fetchAt = Number.POSITIVE_INFINITY
   #fetchPauseMs = firstPauseMs
   #fetching: AbortController | undefined
@@ -126,12 +127,11 @@ export class FollowedSite {
     try {
       this.#want(await this.#sources.lookUp(this.label, this.source))
       this.#lookUpFault = undefined
-      this.#lookUpPauseMs = 0
+      this.#lookUpFailures = 0
     } catch (error) {
       if (!isFault(error)) throw error
       this.#lookUpFault = this.#report(error, this.#lookUpFault)
-      pauseMs = Math.min(2 * this.#lookUpPauseMs || intervalMs / 4, intervalsMax * intervalMs)
-      this.#lookUpPauseMs = pauseMs
+      pauseMs = backoffDelayMs(intervalMs / 4, this.#lookUpFailures++, intervalsMax * intervalMs)
     } finally {
       this.#lookUpAt = Math.min(this.#lookUpAt, clock.now() + pauseMs)
     }

@@ -1,6 +1,7 @@
 // Decides when an edge copies its values to their new replicas: some seconds after a change, because edges that restart
 // come back. Nothing is copied while nothing changes.
 
+import { backoffDelayMs } from '../../base/backoff.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 
@@ -13,7 +14,7 @@ export class CopySchedule {
   readonly #copy: () => Promise<boolean>
   readonly #onBug: (error: unknown) => void
   #cancel: (() => void) | undefined
-  #delayMs = copyDelayMs
+  #failures = 0
   #hasEnded = false
 
   /** `copy` returns whether all replicas have all values. */
@@ -24,10 +25,10 @@ export class CopySchedule {
   }
 
   changed(): void {
-    if (this.#delayMs > copyDelayMs) {
+    if (this.#failures > 0) {
       this.#cancel?.()
       this.#cancel = undefined
-      this.#delayMs = copyDelayMs
+      this.#failures = 0
     }
     this.#wait()
   }
@@ -38,14 +39,15 @@ export class CopySchedule {
   }
 
   #wait(): void {
-    if (!this.#hasEnded) this.#cancel ??= this.#clock.after(this.#delayMs, () => void this.#run())
+    const delayMs = backoffDelayMs(copyDelayMs, this.#failures, copyDelayMsMax)
+    if (!this.#hasEnded) this.#cancel ??= this.#clock.after(delayMs, () => void this.#run())
   }
 
   async #run(): Promise<void> {
     this.#cancel = undefined
     try {
       if (await this.#copy().catch(withoutFault)) return
-      this.#delayMs = Math.min(2 * this.#delayMs, copyDelayMsMax)
+      this.#failures++
       this.#wait()
     } catch (error) {
       if (!this.#hasEnded) this.#onBug(error)

@@ -5,6 +5,7 @@
 
 import { createServer } from 'node:net'
 import type { Worker, WorkerOptions } from 'node:worker_threads'
+import { within } from '../../../base/concurrency/within.ts'
 import { keepAliveClock, realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { takeSockets } from '../../../base/io/inherited-sockets.ts'
@@ -114,7 +115,7 @@ export class HttpWorkers implements AsyncDisposable {
       this.#servers.delete(server)
       // `settled` would wait for a broadcast, and the responses that are draining wait for `settled`.
       const calls = this.#threads.map(({ link }) => link.call(closeServer, { server, deadlineMs }))
-      await settledWithin(deadlineMs + stopMs, calls)
+      await within(keepAliveClock, deadlineMs + stopMs, Promise.allSettled(calls))
     }
     this.#servers.set(server, request)
     const results = await Promise.allSettled(
@@ -145,9 +146,10 @@ export class HttpWorkers implements AsyncDisposable {
   async #stop(): Promise<void> {
     this.#stopGrowing()
     for (const { cancelRestart } of this.#threads) cancelRestart?.()
-    await settledWithin(
+    await within(
+      keepAliveClock,
       stopMs,
-      this.#threads.map(({ link }) => link.call(stopThread, undefined)),
+      Promise.allSettled(this.#threads.map(({ link }) => link.call(stopThread, undefined))),
     )
     await Promise.all(this.#threads.map(({ worker }) => worker.terminate()))
     this.#log[Symbol.dispose]()
@@ -221,13 +223,6 @@ function listenIn(thread: Thread, request: ListenRequest): Promise<number> {
   return thread.link.call(listen, request).catch(error => {
     throw thread.error ?? error
   })
-}
-
-async function settledWithin(waitMs: number, calls: readonly Promise<unknown>[]): Promise<void> {
-  const late = Promise.withResolvers<void>()
-  const cancel = keepAliveClock.after(waitMs, late.resolve)
-  await Promise.race([Promise.allSettled(calls), late.promise])
-  cancel()
 }
 
 /** A shared port would also be shared with another program, so this finds out that it is free. */

@@ -1,5 +1,6 @@
 // Schedules exchanges: soon after a change, and ever less often while they have no effect.
 
+import { backoffDelayMs } from '../../../base/backoff.ts'
 import type { Random } from '../../../base/random.ts'
 
 export class ExchangeBackoff {
@@ -7,14 +8,18 @@ export class ExchangeBackoff {
   readonly #shortestMs: number
   readonly #longestMs: number
   readonly #random: Random
-  #gapMs: number
+  /** Exchanges since the last change. */
+  #exchanges = 0
 
   constructor(shortestMs: number, longestMs: number, random: Random, now: number) {
     this.#shortestMs = shortestMs
     this.#longestMs = longestMs
     this.#random = random
-    this.#gapMs = shortestMs
     this.dueAt = now + random.next() * shortestMs
+  }
+
+  get #gapMs(): number {
+    return backoffDelayMs(this.#shortestMs, this.#exchanges, this.#longestMs)
   }
 
   /** There were few exchanges since the last change, so peers are still choosing their positions. */
@@ -29,7 +34,7 @@ export class ExchangeBackoff {
 
   started(now: number): void {
     this.dueAt = now + this.#gapMs * (0.75 + this.#random.next() / 2)
-    this.#gapMs = Math.min(2 * this.#gapMs, this.#longestMs)
+    this.#exchanges++
   }
 
   /** Call it after a change, which makes exchanges useful again. */
@@ -39,6 +44,6 @@ export class ExchangeBackoff {
   }
 
   resetInterval(): void {
-    this.#gapMs = this.#shortestMs
+    this.#exchanges = 0
   }
 }

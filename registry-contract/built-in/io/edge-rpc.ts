@@ -6,8 +6,8 @@
 import { randomUUID } from 'node:crypto'
 import { chainApi } from '../../../base/api/chain.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
+import { retry } from '../../../base/io/poll.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Rpc, RpcAnswer } from '../../io/rpc-endpoint.ts'
 import type { ChainPeer } from '../blocks.ts'
@@ -20,8 +20,7 @@ const readMs = 10_000
 /** Send timeout. An edge answers only when a second edge has the transaction, or that wait times out (replica.ts). */
 const sendMs = 50_000
 /** A client gets a quarter of an edge's time, so one slow request of a busy edge can cost it many seconds. */
-const limitedPauseMs = 250
-const limitedTriesMax = 120
+const awaitLimit = { pauseMs: 250, attemptsMax: 120 }
 
 export interface EdgeAnswer {
   readonly answer: RpcAnswer
@@ -46,14 +45,8 @@ export async function askEdge(
 /** An edge refuses a request above its limit before it reads it, so a transaction can be repeated too. */
 export async function askPatiently(...request: Parameters<typeof askEdge>): Promise<EdgeAnswer> {
   const { signal } = request[3]
-  for (let tries = 1; ; tries++) {
-    try {
-      return await askEdge(...request)
-    } catch (error) {
-      if (!isFault(error, 'net/limited') || tries === limitedTriesMax || signal.aborted) throw error
-      await delay(limitedPauseMs, signal)
-    }
-  }
+  const mayPass = (error: unknown): boolean => isFault(error, 'net/limited') && !signal.aborted
+  return retry(awaitLimit, () => askEdge(...request), mayPass)
 }
 
 /** Returns the result of an answer. Throws Fault chain/unreachable for a refusal. */

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import { within } from '../../../base/concurrency/within.ts'
 import { type Check, isHttp } from '../../../base/health-checks/check-definition.ts'
 import {
   checkUserAgent,
@@ -14,6 +15,7 @@ import {
   timedOut,
 } from '../../../base/health-checks/check-http.ts'
 import { type CheckResult, failing, healthy } from '../../../base/health-checks/check-results.ts'
+import { keepAliveClock } from '../../../base/io/clock.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { expectTickets } from '../../../base/io/session-tickets.ts'
 import { headBytesMax } from '../../../base/limits/head-sizes.ts'
@@ -99,8 +101,6 @@ async function withSocket(
       ? connectTls({ ...to, rejectUnauthorized: verify === 'yes', ...(!isIP(host) && { servername: host }) })
       : undefined
   const socket = (secure ?? connect(to)).on('error', () => {})
-  const late = Promise.withResolvers<CheckResult>()
-  const timer = setTimeout(() => late.resolve(timedOut(timeoutS)), 1000 * timeoutS)
   const run = async (): Promise<CheckResult> => {
     await once(socket, secure ? 'secureConnect' : 'connect')
     const end = secure && verify === undefined ? Date.parse(secure.getPeerCertificate().valid_to) : Number.NaN
@@ -109,9 +109,9 @@ async function withSocket(
     return use(socket)
   }
   try {
-    return await Promise.race([run().catch(error => resultOfError(error, port)), late.promise])
+    const result = run().catch(error => resultOfError(error, port))
+    return (await within(keepAliveClock, 1000 * timeoutS, result)) ?? timedOut(timeoutS)
   } finally {
-    clearTimeout(timer)
     socket.destroy()
   }
 }

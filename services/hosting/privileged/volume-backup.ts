@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { isAlive, unlessMissing } from '../../../base/io/file.ts'
+import { retry } from '../../../base/io/poll.ts'
 import { volumePattern } from '../application.ts'
 import { diskProblem, mountDisk } from '../io/loop-disk.ts'
 import type { Copy } from '../volume-replica.ts'
@@ -67,21 +68,18 @@ async function requireOwnDisk(path: string): Promise<void> {
 
 /** The machine that runs the programs has more than its newest copy. Another one may replace that at any time. */
 async function takeSnapshot(folder: string, disk: string, snapshot: string): Promise<Copy> {
-  for (let attempt = 1; ; attempt++) {
+  const attempt = async (): Promise<Copy> => {
     const before = await readDiskState(folder)
     const head = before.copies.at(-1)!
     const isOwn = before.isOwn
-    try {
-      const source = await checked(isOwn ? join(disk, 'live') : join(disk, 'copies', head.id))
-      await btrfs('subvolume', 'snapshot', '-r', source, snapshot)
-      const after = await readDiskState(folder)
-      if (!isOwn || (after.isOwn && after.copies.at(-1)!.epoch === head.epoch)) return head
-      await discard(snapshot)
-      throw new Fault('app/failed', 'the application keeps moving between machines')
-    } catch (error) {
-      if (attempt === attemptsMax) throw error
-    }
+    const source = await checked(isOwn ? join(disk, 'live') : join(disk, 'copies', head.id))
+    await btrfs('subvolume', 'snapshot', '-r', source, snapshot)
+    const after = await readDiskState(folder)
+    if (!isOwn || (after.isOwn && after.copies.at(-1)!.epoch === head.epoch)) return head
+    await discard(snapshot)
+    throw new Fault('app/failed', 'the application keeps moving between machines')
   }
+  return retry({ attemptsMax, pauseMs: 0 }, attempt, () => true)
 }
 
 /** Makes the disk of an application from what `sendVolumes` gave. Faults: tool/missing, app/failed. */

@@ -1,6 +1,7 @@
 // The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
 
 import type { Duplex } from 'node:stream'
+import { firstIndex } from '../../../base/binary-search.ts'
 import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
@@ -148,13 +149,7 @@ export class EmbeddedEngine implements Engine {
     const sorted = this.#sorted
     const isBefore = (key: string): boolean =>
       (after !== '' && compareKeys(key, after) <= 0) || compareKeys(key, prefix) < 0
-    let at = 0
-    let end = sorted.length
-    while (at < end) {
-      const middle = (at + end) >> 1
-      if (isBefore(sorted[middle]!)) at = middle + 1
-      else end = middle
-    }
+    let at = firstIndex(sorted.length, index => !isBefore(sorted[index]!))
     const keys = []
     for (; sorted[at]?.startsWith(prefix) && keys.length < countMax; at++) {
       const { value, ...rest } = this.#find(sorted[at]!) ?? {}

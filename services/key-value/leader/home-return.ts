@@ -1,13 +1,15 @@
 // Decides when a leader hands a store over to its home edge. The home edge must have been healthy for a while, and each
 // handover doubles the pause before the next, so a home edge that keeps failing seldom interrupts the store.
 
+import { backoffDelayMs } from '../../../base/backoff.ts'
+
 const steadyMs = 3000
 const pauseMsMin = 10_000
 const pauseMsMax = 10 * 60_000
 
 export class HomeReturn {
   #healthy: { readonly home: string; readonly sinceAt: number } | undefined
-  #last: { readonly home: string; readonly untilAt: number; readonly pauseMs: number } | undefined
+  #last: { readonly home: string; readonly untilAt: number; readonly repeats: number } | undefined
 
   /** Takes the home edge if it has just answered and could lead. `soon` asks for another check in a moment. */
   check(home: string | undefined, now: number): 'no' | 'soon' | 'now' {
@@ -21,9 +23,8 @@ export class HomeReturn {
 
   tried(home: string, now: number): void {
     const last = this.#last
-    const isRepeated = last?.home === home && now < last.untilAt + pauseMsMax
-    const pauseMs = isRepeated ? Math.min(2 * last.pauseMs, pauseMsMax) : pauseMsMin
-    this.#last = { home, untilAt: now + pauseMs, pauseMs }
+    const repeats = last?.home === home && now < last.untilAt + pauseMsMax ? last.repeats + 1 : 0
+    this.#last = { home, untilAt: now + backoffDelayMs(pauseMsMin, repeats, pauseMsMax), repeats }
     this.#healthy = undefined
   }
 }

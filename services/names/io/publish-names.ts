@@ -4,6 +4,7 @@
 // the network usually pays for one proof, and an edge without a working endpoint only causes a delay.
 
 import { setImmediate } from 'node:timers/promises'
+import { backoffDelayMs } from '../../../base/backoff.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import type { Log } from '../../../base/io/log.ts'
 import type { Registry } from '../../../registry-contract/names/registry.ts'
@@ -112,7 +113,7 @@ export class NamePublisher {
       }
     } catch (error) {
       for (const task of batch.values())
-        task.dueAt = now() + Math.min(retryMs * 2 ** task.failures++, sweepMs)
+        task.dueAt = now() + backoffDelayMs(retryMs, task.failures++, sweepMs)
       if (!isFault(error)) throw error
       // A replica looks for new blocks once in a slot of 12 s, which can outlast the first three attempts.
       const level = [...batch.values()].some(({ failures }) => failures > 3) ? 'warn' : 'debug'

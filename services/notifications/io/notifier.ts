@@ -6,6 +6,7 @@
 import { hash, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
 import { type EdgeProblem, edgeProblem } from '../../../base/api/edge.ts'
+import { backoffDelayMs } from '../../../base/backoff.ts'
 import { type Infer, nonNegative } from '../../../base/schema.ts'
 import type { TargetHealth } from '../../health/api/health.ts'
 import { explainedSites, type Fact, keyOf, problemFacts, targetFacts, withoutSymptoms } from '../facts.ts'
@@ -221,7 +222,7 @@ export class Notifier {
       return notices.putTold(webhook.version, told)
     }
     const attempts = reports.reduce((sum, { failures }) => sum + failures, 0)
-    const backoffMs = Math.min(retryMs.min * 2 ** attempts, retryMs.max)
+    const backoffMs = backoffDelayMs(retryMs.min, attempts, retryMs.max)
     this.#retryAt = now() + Math.max(backoffMs, failure.retryAfterMs ?? 0)
     this.#failures++
     this.#isUnanswered = !failure.isAnswered

@@ -1,5 +1,6 @@
 // Asks one host for the backups that it has, and makes another when the newest is a day old.
 
+import { backoffDelayMs } from '../../../base/backoff.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { BaseHost } from '../../host.ts'
@@ -48,7 +49,7 @@ export class BackupSchedule {
   readonly #questions = { asked: 0, answered: 0 }
   #askAt = 0
   #retryAt = 0
-  #pauseMs = pauseMs.min
+  #failures = 0
   #failure: string | undefined
 
   constructor(options: ScheduleOptions) {
@@ -79,7 +80,7 @@ export class BackupSchedule {
     this.#refusal = answers.filter(answer => isFault(answer)).find(({ code }) => code !== 'net/unreachable')
     if (this.#stored.length === 0 || this.#isOlderThan(periodMs)) return
     this.#failure = undefined
-    this.#pauseMs = pauseMs.min
+    this.#failures = 0
   }
 
   /** Calls must not overlap. */
@@ -96,9 +97,9 @@ export class BackupSchedule {
     await this.refresh(owned)
     // If the clock was set meanwhile, the backup has a wrong date, and the next round makes another.
     if (Math.abs(host.date() - startedAt) > periodMs) return
-    this.#retryAt = host.clock.now() + this.#pauseMs
+    this.#retryAt = host.clock.now() + backoffDelayMs(pauseMs.min, this.#failures, pauseMs.max)
     if (this.#stored.length > 0 && !this.#isOlderThan(periodMs)) return
-    this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMs.max)
+    this.#failures++
     this.#failure = this.#isOlderThan(periodMs) ? (failure ?? 'the partner has not kept it') : undefined
   }
 
