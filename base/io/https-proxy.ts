@@ -1,7 +1,7 @@
 // Opens TCP connections through the proxy in `HTTPS_PROXY`, except to the hosts in `NO_PROXY`.
 //
-// Edges are called by address, and pinned TLS needs a bare socket. Node.js, undici and `proxy-from-env` know no networks
-// in `NO_PROXY`, and their agents, like `https-proxy-agent`, open a tunnel only for an HTTP request.
+// Edges are called by address, and pinned TLS needs a bare socket. Node.js, undici and `proxy-from-env` know no
+// networks in `NO_PROXY`, and agents such as `https-proxy-agent` open a tunnel only for an HTTP request.
 
 import { once } from 'node:events'
 import * as https from 'node:https'
