@@ -1,4 +1,5 @@
-// A JSON object whose last field is the CRC-32 of the text before it. Earlier releases ignore it, and write none.
+// A JSON object whose last field is the CRC-32 of the text before it. A text without that field is read too: a list
+// has no fields, and neither the blocks of a chain nor the files in a backup can be rewritten.
 
 import { crc32 } from 'node:zlib'
 import { Fault } from './fault.ts'

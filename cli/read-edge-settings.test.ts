@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLog } from '../base/io/log.ts'
 import { edgeSettings } from '../client/server/edge-settings.ts'
+import { settingsFrom } from '../config/merge-settings.ts'
 import { mib } from '../config/setting-definition.ts'
-import { noteEarlierRelease } from '../daemon/earlier-releases/note-data-folder.ts'
-import { writeFormatMark } from '../services/io/folder-format.ts'
+import { convertFolder } from '../migrations/convert-folder.ts'
 
 const folders = [
   ['a new edge', undefined, 2 * mib],
@@ -25,9 +25,8 @@ for (const [edge, format, expected] of folders)
       return (await edgeSettings({ data, preset: 'internet', set })).settings['functions.databaseBytesMax']
     }
     for (const start of ['first start', 'second start']) {
+      await convertFolder({ folder: data, settings: settingsFrom([]), log: silentLog })
       assert.equal(await limitWith('functions.storeBytesMax=2MiB'), expected, start)
-      await noteEarlierRelease(data, silentLog)
-      await writeFormatMark(data)
     }
     assert.equal(await limitWith(), 500 * mib)
     assert.equal(await limitWith('functions.storeBytesMax=2MiB', 'functions.databaseBytesMax=9MiB'), 9 * mib)

@@ -15,7 +15,7 @@ export const cacheSettings = {
     expected: 'auto, on or off',
     description:
       'Whether the edges of a private network check origins that have no health check of their own. ' +
-      'With auto, they do unless they have run release 0.5.0 or an earlier one.',
+      'With auto, they do.',
     advice: 'Give all edges the same value. For one origin, set `"check": "none"` in `_proxy.json`.',
   },
   'origin.connectionsMax': {

@@ -10,7 +10,6 @@ const rows: [what: string, before: string, after: string][] = [
     '{ "dns": { "port": 53 }, "gateway": { "subdomains": "on", }, }',
     '{ "dns": { "port": 53 }, "gateway": { "subdomains": "off", }, }',
   ],
-  ['a former name', '{ "gateway.pages": "on" }', '{ "gateway.pages": "off" }'],
   [
     'comments and texts that look like settings',
     '{\n  "log.file": "{\\"a\\": //}" // "gateway.subdomains": "on"\n}\n/* } */',

@@ -1,20 +1,15 @@
-// Changes single values in the text of a settings file. Comments, nesting, former names and the order stay as they are.
+// Changes single values in the text of a settings file. Comments, nesting and the order stay as they are.
 
 import stripJsonComments from 'strip-json-comments'
 import { type JsonKey, keysOf } from '../base/text/json-with-comments.ts'
 import type { SettingName, Settings } from './all-settings.ts'
-import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 
 const pathOf = ({ parent, name }: JsonKey): string => (parent ? `${pathOf(parent)}.${name}` : name)
 
-/** Returns where the value of each setting stands, under its present name. `text` is a valid settings file. */
+/** Returns where the value of each setting stands. `text` is a valid settings file. */
 export function valueSpans(text: string): ReadonlyMap<string, JsonKey['span']> {
   const spans = new Map<string, JsonKey['span']>()
-  for (const key of keysOf(text)) {
-    const path = pathOf(key)
-    if (text[key.span[0]] !== '{')
-      spans.set((renamedSettings as Record<string, string>)[path] ?? path, key.span)
-  }
+  for (const key of keysOf(text)) if (text[key.span[0]] !== '{') spans.set(pathOf(key), key.span)
   return spans
 }
 

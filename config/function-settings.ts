@@ -97,7 +97,7 @@ export const functionSettings = {
     description: 'Maximum size of one SQL database. Its restore points do not count.',
     advice:
       'Databases also count toward `functions.diskBytesMax`. If you set only `functions.storeBytesMax`, it ' +
-      'replaces this default; on an edge that has run release 0.5.0, only if it is larger.',
+      'replaces this default.',
   },
   'functions.objectBytesMax': {
     default: gib,
@@ -116,15 +116,6 @@ export const functionSettings = {
     description:
       'Disk space for the values and databases of all sites. In an open network, one owner can use a quarter of it.',
     advice: 'The changes since the last snapshot can take twice as much again.',
-  },
-  'functions.storage': {
-    default: 'file',
-    unit: 'label',
-    pattern: /^(file|redis|\/[^\0]{1,4095})$/,
-    expected: 'file, redis, or the path of a Redis server',
-    description:
-      'Where release 0.2.0 stored keys and values. The edge moves those of a Redis server into its file, once.',
-    advice: 'Remove it after that start. redis.engine chooses the server that runs commands.',
   },
   'redis.engine': {
     default: 'auto',

@@ -5,11 +5,9 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { isFault } from '../base/fault.ts'
 import { settingDefinitions } from './all-settings.ts'
-import { renamedSettings } from './earlier-releases/renamed-settings.ts'
-import { assignmentLayer, readLayer, readSettings, refuseRepeated } from './io/read-settings.ts'
-import { renamedIn, settingsFrom } from './merge-settings.ts'
+import { assignmentLayer, readSettings, refuseRepeated } from './io/read-settings.ts'
+import { settingsFrom } from './merge-settings.ts'
 import { presets } from './presets.ts'
-import type { SettingDefinition } from './setting-definition.ts'
 
 describe('settings', () => {
   test('later layers win, nested and flat alike', () => {
@@ -24,9 +22,9 @@ describe('settings', () => {
     assert.equal(settings['membership.probeIntervalMs'], presets.devnet['membership.probeIntervalMs'])
   })
 
-  test('sizes and durations have units in a file and on the command line, also under an old name', () => {
+  test('sizes and durations have units in a file and on the command line', () => {
     const settings = settingsFrom([
-      { source: 'file', values: { cache: { bytesMax: '512MiB' }, 'records.lifeMs': '2m', 'site.hstsS': 60 } },
+      { source: 'file', values: { cache: { bytesMax: '512MiB' }, 'records.ttlMs': '2m', 'site.hstsS': 60 } },
       assignmentLayer(['http.drainMs=1.5s', 'dns.addressTtlS=1m']),
     ])
     assert.equal(settings['cache.bytesMax'], 536_870_912)
@@ -80,25 +78,6 @@ describe('settings', () => {
     )
   })
 
-  test('every renamed setting is read under its old name, and reported with the new one', () => {
-    const names = Object.entries(renamedSettings)
-    assert(names.length >= 31)
-    for (const [oldName, newName] of names) {
-      const definition: SettingDefinition = settingDefinitions[newName]
-      const value = 'min' in definition ? definition.max : definition.default
-      const [group, name] = oldName.split('.') as [string, string]
-      const layers = [{ source: 'edge.json', values: { [group]: { [name]: value } } }]
-      assert.equal(settingsFrom(layers)[newName], value)
-      assert.deepEqual(renamedIn(layers), [{ source: 'edge.json', oldName, newName }])
-      assert.equal(settingsFrom([assignmentLayer([`${oldName}=${value}`])])[newName], value)
-    }
-    const both = { 'records.lifeMs': 1000, records: { ttlMs: 2000 } }
-    assert.throws(
-      () => settingsFrom([{ source: 'edge.json', values: both }]),
-      /records.ttlMs: is the same setting as records.lifeMs/,
-    )
-  })
-
   test('every default and every preset value keeps its own limits', () => {
     const defaults = Object.fromEntries(
       Object.entries(settingDefinitions).map(([name, entry]) => [name, entry.default]),
@@ -111,24 +90,19 @@ describe('settings', () => {
     const folder = await mkdtemp(join(tmpdir(), 'inxt-config-'))
     t.after(() => rm(folder, { recursive: true }))
     const path = join(folder, 'edge.json')
-    await assert.rejects(
-      readLayer(path),
-      (e: unknown) => isFault(e, 'config/unreadable') && e.message.includes(path),
-    )
+    const read = () => readSettings({ config: path, set: [] })
+    await assert.rejects(read(), (e: unknown) => isFault(e, 'config/unreadable') && e.message.includes(path))
     await writeFile(path, '{ "dns": ')
-    await assert.rejects(
-      readLayer(path),
-      (e: unknown) => isFault(e, 'config/invalid') && e.message.includes(path),
-    )
+    await assert.rejects(read(), (e: unknown) => isFault(e, 'config/invalid') && e.message.includes(path))
     await writeFile(path, ' '.repeat(1024 * 1024 + 1))
-    await assert.rejects(readLayer(path), { code: 'config/unreadable', message: /limit of 1.0 MiB/ })
+    await assert.rejects(read(), { code: 'config/unreadable', message: /limit of 1.0 MiB/ })
     await writeFile(path, '{"dns":{"port":53}}')
-    assert.equal(settingsFrom([await readLayer(path)])['dns.port'], 53)
+    assert.equal((await read()).settings['dns.port'], 53)
     await writeFile(
       path,
       '// written by hand\n{ "dns": { "port": "54", }, /* off */ "gateway.subdomains": false, }',
     )
-    const { 'dns.port': port, 'gateway.subdomains': compress } = settingsFrom([await readLayer(path)])
+    const { 'dns.port': port, 'gateway.subdomains': compress } = (await read()).settings
     assert.deepEqual([port, compress], [54, 'off'])
     await writeFile(path, '{"dns.port": 53,\n"dns.port": 54}')
     const { settings, repeated } = await readSettings({ config: path, set: [] })

@@ -3,7 +3,6 @@
 
 import { Fault } from '../base/fault.ts'
 import { type SettingName, type Settings, settingDefinitions } from './all-settings.ts'
-import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
 import { parseQuantity, rangeText, suffixesOf } from './units.ts'
 
@@ -12,13 +11,6 @@ export interface Layer {
   readonly source: string
   /** Names may be flat or nested: `{ dns: { port: 53 } }` sets `dns.port`. */
   readonly values: unknown
-}
-
-/** A value that was given under the former name of its setting. */
-export interface RenamedSetting {
-  readonly source: string
-  readonly oldName: string
-  readonly newName: SettingName
 }
 
 /** A list may name some hundred addresses, CIDs or edges. */
@@ -30,18 +22,11 @@ export function settingsFrom(layers: readonly Layer[]): Settings {
   for (const [name, definition] of Object.entries(settingDefinitions)) result[name] = definition.default
   const errors: string[] = []
   for (const { source, values } of layers) {
-    const given = new Map<string, string>()
-    for (const [path, written] of flatten(values)) {
+    for (const [name, written] of flatten(values)) {
       // "version" is not a setting: it is the version of the file's format.
-      if (path === 'version' && (written === 1 || written === '1')) continue
-      const name = newNameOf(path) ?? path
+      if (name === 'version' && (written === 1 || written === '1')) continue
       const value = normalize(name, written)
-      const other = given.get(name) ?? path
-      const error =
-        other === path
-          ? errorIn(name, value, written)
-          : `${path}: is the same setting as ${other}; give one of them`
-      given.set(name, path)
+      const error = errorIn(name, value, written)
       if (error === undefined) result[name] = value as number | string
       else errors.push(`${source}: ${error}`)
     }
@@ -50,30 +35,12 @@ export function settingsFrom(layers: readonly Layer[]): Settings {
   return result as unknown as Settings
 }
 
-/** Lists the former names that `layers` use, so that the edge can log them. */
-export function renamedIn(layers: readonly Layer[]): RenamedSetting[] {
-  return layers.flatMap(({ source, values }) =>
-    [...flatten(values)].flatMap(([oldName]) => {
-      const newName = newNameOf(oldName)
-      return newName === undefined ? [] : [{ source, oldName, newName }]
-    }),
-  )
-}
-
 export function namesIn(layers: readonly Layer[]): Set<string> {
-  return new Set(
-    layers.flatMap(({ values }) => [...flatten(values)].map(([path]) => newNameOf(path) ?? path)),
-  )
+  return new Set(layers.flatMap(({ values }) => [...flatten(values)].map(([name]) => name)))
 }
 
 function definitionOf(name: string): SettingDefinition | undefined {
   return Object.hasOwn(settingDefinitions, name) ? settingDefinitions[name as SettingName] : undefined
-}
-
-function newNameOf(path: string): SettingName | undefined {
-  return Object.hasOwn(renamedSettings, path)
-    ? renamedSettings[path as keyof typeof renamedSettings]
-    : undefined
 }
 
 function* flatten(values: unknown, prefix = ''): Generator<[path: string, value: unknown]> {

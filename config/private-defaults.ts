@@ -20,8 +20,8 @@ interface Rule {
   /** The rule in words, for the reference of settings. */
   readonly text: string
   readonly of: (machine: MachineSize) => number
-  /** Whether the result may be below the general default: always, or if no release up to 0.7.0 has stored data. */
-  readonly shrinks?: true | 'if new'
+  /** Whether the result may be below the general default. */
+  readonly shrinks?: true
 }
 
 export const privateRules: { readonly [K in NumberName]?: Rule } = {
@@ -29,7 +29,7 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
     text: '60 % of the disk, up to 256 times the memory',
     // The index of blocks is in memory.
     of: ({ diskBytes, memoryBytes }) => Math.min(0.6 * diskBytes, 256 * memoryBytes),
-    shrinks: 'if new',
+    shrinks: true,
   },
   'store.memoryBytesMax': {
     text: '1/32 of the memory, up to 1 GiB',
@@ -39,12 +39,12 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
   'functions.diskBytesMax': {
     text: 'a quarter of the disk',
     of: ({ diskBytes }) => diskBytes / 4,
-    shrinks: 'if new',
+    shrinks: true,
   },
   'functions.storeBytesMax': {
     text: '1/16 of the memory, up to 512 MiB',
     of: ({ memoryBytes }) => Math.min(memoryBytes / 16, gib / 2),
-    shrinks: 'if new',
+    shrinks: true,
   },
   'functions.processesMax': {
     text: 'one for each 8 MiB of memory',
@@ -78,12 +78,11 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
   },
 }
 
-/** At an upgrade, a lower limit for the disk would drop restore points and the copies of partners. */
-export function privateDefaults(machine: MachineSize, isNewEdge = false): Partial<Settings> {
+export function privateDefaults(machine: MachineSize): Partial<Settings> {
   const entries = Object.entries(privateRules).map(([name, rule]) => {
     const { default: general, min, max, unit } = settingDefinitions[name as NumberName]
     const step = unit === 'bytes' ? mib : 1
-    const least = rule.shrinks === true || (rule.shrinks === 'if new' && isNewEdge) ? min : general
+    const least = rule.shrinks ? min : general
     return [name, Math.min(max, Math.max(least, Math.floor(rule.of(machine) / step) * step))]
   })
   return Object.fromEntries(entries)

@@ -113,7 +113,7 @@ const openRecords: Open = async context => {
 }
 
 const openPins: Open = async context => {
-  const table = new StatementTable({ ...context, files: tableFiles(context), isRegistered: () => true })
+  const table = new StatementTable({ ...context, openFile: tableFiles(context), isRegistered: () => true })
   const pins = await table.open({
     name: 'pins',
     schema: v.string(),

@@ -47,40 +47,39 @@ async function startDamaged(t: TestContext, file: string, options: TestEdgeOptio
   return { network, other, host, repair: () => host.damage.resolve(file) }
 }
 
-for (const file of ['statements/versions.json', 'kept-versions.json'])
-  test(`with a damaged ${file}, no host of a version is denied, and a leaving edge hands all over`, async t => {
-    const { host, repair } = await startDamaged(t, file)
-    const rules = { nameOf: () => ({ owner: '', root: undefined }), now: () => 0 } as unknown as NoteRules
-    const notes = await host.statements.open(noteKind(rules, () => {}))
-    const kept = new KeptVersions({ ...rules, notes, wasLive: async () => true })
-    const network = { named: { has: () => false }, name: () => undefined } as never
-    const subdomains = createCidSubdomains(network, undefined, kept, settingsFrom([]))!
-    const sources: Partial<VersionSources> = { sites: () => [], zones: () => [] }
-    const privacy = new TeamPrivacy({
-      roster: () => new Roster([]),
-      versions: new VersionVisibility(sources as VersionSources),
-      requireVersionList: () => kept.requireIntact(),
-    } as TeamPrivacyOptions)
-    const pinnedSites = { roots: () => ({ complete: [parseCid(lostRoot)] }) }
-    const routes = copyRoutes({ network, kept, pinnedSites } as never)
-    const byName = () => kept.find('shop', versionLabel(lostRoot, 'shop')!)
-    const inTeam = () => privacy.accessTo(lostRoot, [], { client: '' })
+test('with damaged notes, no host of a version is denied, and a leaving edge hands all over', async t => {
+  const { host, repair } = await startDamaged(t, 'statements/versions.json')
+  const rules = { nameOf: () => ({ owner: '', root: undefined }), now: () => 0 } as unknown as NoteRules
+  const notes = await host.statements.open(noteKind(rules, () => {}))
+  const kept = new KeptVersions({ ...rules, notes, wasLive: async () => true })
+  const network = { named: { has: () => false }, name: () => undefined } as never
+  const subdomains = createCidSubdomains(network, undefined, kept, settingsFrom([]))!
+  const sources: Partial<VersionSources> = { sites: () => [], zones: () => [] }
+  const privacy = new TeamPrivacy({
+    roster: () => new Roster([]),
+    versions: new VersionVisibility(sources as VersionSources),
+    requireVersionList: () => kept.requireIntact(),
+  } as TeamPrivacyOptions)
+  const pinnedSites = { roots: () => ({ complete: [parseCid(lostRoot)] }) }
+  const routes = copyRoutes({ network, kept, pinnedSites } as never)
+  const byName = () => kept.find('shop', versionLabel(lostRoot, 'shop')!)
+  const inTeam = () => privacy.accessTo(lostRoot, [], { client: '' })
 
-    await assert.rejects(byName(), DamageFault)
-    await assert.rejects(inTeam(), DamageFault)
-    assert.throws(() => subdomains.isServed(lostRoot), DamageFault)
-    assert.equal(subdomains.isRoot(lostRoot), true)
-    assert.deepEqual(await callRoute(routes, peerApi.copies), {
-      copies: [{ root: lostRoot, site: undefined }],
-    })
-
-    repair()
-    assert.equal(await byName(), undefined)
-    assert.equal(await inTeam(), 'withheld')
-    assert.equal(subdomains.isServed(lostRoot), false)
-    assert.equal(subdomains.isRoot(lostRoot), false)
-    assert.deepEqual(await callRoute(routes, peerApi.copies), { copies: [] })
+  await assert.rejects(byName(), DamageFault)
+  await assert.rejects(inTeam(), DamageFault)
+  assert.throws(() => subdomains.isServed(lostRoot), DamageFault)
+  assert.equal(subdomains.isRoot(lostRoot), true)
+  assert.deepEqual(await callRoute(routes, peerApi.copies), {
+    copies: [{ root: lostRoot, site: undefined }],
   })
+
+  repair()
+  assert.equal(await byName(), undefined)
+  assert.equal(await inTeam(), 'withheld')
+  assert.equal(subdomains.isServed(lostRoot), false)
+  assert.equal(subdomains.isRoot(lostRoot), false)
+  assert.deepEqual(await callRoute(routes, peerApi.copies), { copies: [] })
+})
 
 test('damaged pins fail for a pinned site, but not for one that follows another source', async t => {
   const { host, repair } = await startDamaged(t, 'statements/pins.json')
@@ -120,21 +119,19 @@ test('services are not listed without the private ones', async t => {
   assert.partialDeepStrictEqual(await list(), { services: [] })
 })
 
-for (const file of ['statements/words.json', 'words.json'])
-  test(`another edge repairs a damaged ${file}`, async t => {
-    const { network, other, host } = await startDamaged(t, file)
-    const kind = {
-      name: 'words',
-      schema: v.string(),
-      subjectOf: () => '',
-      judge: () => 'new' as const,
-      isNeeded: () => true,
-      released: { file: 'words.json', parse: () => undefined },
-    }
-    const theirs = await other.statements.open(kind)
-    const own = await host.statements.open(kind)
-    theirs.add('shop', 'kept')
-    assert.throws(() => own.add('shop', 'new'), DamageFault)
-    await network.pass(6000)
-    assert.deepEqual([own.of('shop'), host.damage.list()], [['kept'], []])
-  })
+test('another edge repairs a damaged kind', async t => {
+  const { network, other, host } = await startDamaged(t, 'statements/words.json')
+  const kind = {
+    name: 'words',
+    schema: v.string(),
+    subjectOf: () => '',
+    judge: () => 'new' as const,
+    isNeeded: () => true,
+  }
+  const theirs = await other.statements.open(kind)
+  const own = await host.statements.open(kind)
+  theirs.add('shop', 'kept')
+  assert.throws(() => own.add('shop', 'new'), DamageFault)
+  await network.pass(6000)
+  assert.deepEqual([own.of('shop'), host.damage.list()], [['kept'], []])
+})

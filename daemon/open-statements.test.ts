@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -8,7 +8,7 @@ import { parseChecksummed } from '../base/checksummed-json.ts'
 import { silentLog } from '../base/io/log.ts'
 import { openDamagedFiles } from '../services/backups/io/watch-damage.ts'
 import { tableFiles } from '../services/io/open-statements.ts'
-import { type Labelled, StatementTable } from '../services/statement-table.ts'
+import { StatementTable } from '../services/statement-table.ts'
 
 /** The first letter of a statement is its subject. */
 async function setUp(t: TestContext) {
@@ -20,16 +20,18 @@ async function setUp(t: TestContext) {
   })
   const open = async () => {
     const damage = await openDamagedFiles({ folder, log: silentLog })
-    const files = tableFiles({ folder, damage, log: silentLog, stack })
-    const table = new StatementTable({ files, isRegistered: label => label !== 'expired', bytesMax: 40_000 })
+    const openFile = tableFiles({ folder, damage, log: silentLog, stack })
+    const table = new StatementTable({
+      openFile,
+      isRegistered: label => label !== 'expired',
+      bytesMax: 40_000,
+    })
     const statements = await table.open<string>({
       name: 'words',
       schema: v.string(),
       subjectOf: text => text[0]!,
       judge: () => 'new',
       isNeeded: (_, text) => text !== 'ended',
-      formerCopy: 'newer-rules.json',
-      released: { file: 'words.json', parse: json => json as Labelled<string>[] | undefined },
     })
     return { statements, prune: () => [...table.prune()] }
   }
@@ -45,39 +47,19 @@ test('a statement is on the disk when it is confirmed', async t => {
   assert.deepEqual(json, { version: 1, statements: [['shop', 'a1']] })
 })
 
-test('a released file is migrated without its invalid entries, and never replaces a later statement', async t => {
-  const { folder, open } = await setUp(t)
-  for (const expected of [
-    ['a1', 'b1'],
-    ['a2', 'b1'],
-  ]) {
-    await writeFile(join(folder, 'words.json'), '[["shop","a1"],["shop",7],["shop","b1"]]')
-    const { statements } = await open()
-    assert.deepEqual([statements.of('shop'), await readdir(folder)], [expected, ['damage', 'statements']])
-    statements.add('shop', 'a2')
-    await statements.saved()
-  }
-})
-
 const tableOf = (...statements: unknown[]) => ({
   version: 1,
   statements: statements.map(one => ['shop', one]),
 })
 
-test('a copy of release 0.6.0 is merged and deleted, and a statement of a later release stays', async t => {
+test('the last statement about a subject counts, and one of a later release stays', async t => {
   const { folder, open } = await setUp(t)
   const file = join(folder, 'statements', 'words.json')
   await mkdir(join(folder, 'statements'))
-  await writeFile(file, JSON.stringify(tableOf('a2', { later: [1] })))
-  await writeFile(join(folder, 'newer-rules.json'), JSON.stringify(tableOf('a1', 'b1')))
+  await writeFile(file, JSON.stringify(tableOf('a1', 'a2', { later: [1] })))
   const { statements } = await open()
-  assert.deepEqual(
-    [statements.of('shop'), await readdir(folder)],
-    [
-      ['a2', 'b1'],
-      ['damage', 'statements'],
-    ],
-  )
+  statements.add('shop', 'b1')
+  await statements.saved()
   assert.deepEqual(parseChecksummed(await readFile(file, 'utf8')), tableOf({ later: [1] }, 'a2', 'b1'))
 })
 

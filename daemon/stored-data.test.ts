@@ -13,6 +13,7 @@ import { callEdge } from '../base/io/edge-client.ts'
 import { eventually } from '../base/io/eventually.ts'
 import { createLog } from '../base/io/log.ts'
 import { readSettings } from '../config/io/read-settings.ts'
+import { convertFolder } from '../migrations/convert-folder.ts'
 import { queryDns } from '../resolver/io/dns-client.ts'
 import { types } from '../resolver/wire/codes.ts'
 import { type Edge, startEdge } from './edge.ts'
@@ -49,15 +50,17 @@ describe('the data folder of release 0.1.0', () => {
       // Nothing listens there.
       'chain.rpc=http://127.0.44.2:39545',
     ]
-    const { settings, renamed } = await readSettings({
+    const { settings, converted } = await readSettings({
       preset: 'devnet',
       config: join(stored, 'edge.json'),
+      mayBeOld: true,
       set,
     })
     assert.deepEqual(
-      renamed.map(({ oldName }) => oldName),
+      converted?.changes.map(change => change.split(' ')[0]),
       ['edge.leaveMs', 'dns.placeTtlS', 'grid.restIntervalMs', 'records.lifeMs'],
     )
+    await convertFolder({ settings, folder, log })
     edge = await start({ settings, folder, log })
   })
   after(async () => {

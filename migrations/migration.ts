@@ -2,10 +2,14 @@
 
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
+import type { Settings } from '../config/all-settings.ts'
 
 export interface OldFolder {
   /** Absolute path. Nothing else has a file of the folder open. */
   readonly folder: string
+  /** The version in its mark; undefined if that was missing or damaged, as in a new folder. */
+  readonly format: number | undefined
+  readonly settings: Settings
   readonly damage: DamagedFiles
   readonly log: Log
 }

@@ -6,7 +6,7 @@
 
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
-import { Fault, withoutFault } from '../base/fault.ts'
+import { Fault } from '../base/fault.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import { parse } from '../base/schema.ts'
@@ -33,10 +33,6 @@ export interface StatementKind<S> {
   onAdded?(label: string, statement: S, replaced?: S): void
   /** Called for a valid, new statement of another edge that does not fit into the table. */
   onNoRoom?(label: string, statement: S): void
-  /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
-  readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
-  /** Release 0.6.0 copied some statements to this file. After a run of 0.5.0, they are nowhere else. */
-  readonly formerCopy?: string
 }
 
 /**
@@ -71,15 +67,10 @@ export interface Row {
   readonly text: string
 }
 
-export interface TableFiles {
-  open<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
-  /** Returns undefined if the file is missing or damaged. */
-  read(name: string): Promise<unknown>
-  remove(name: string): Promise<void>
-}
+export type OpenTableFile = <T>(name: string, codec: StateCodec<T>) => Promise<StateFile<T>>
 
 export interface TableOptions {
-  readonly files: TableFiles
+  readonly openFile: OpenTableFile
   readonly damage?: DamagedFiles
   readonly isRegistered: (label: string) => boolean
   /** Size limit per kind. Names with few statements may together use as much again. */
@@ -136,6 +127,7 @@ class RowIndex {
 }
 
 class KindRows<S> implements Statements<S> {
+  readonly path: string
   readonly #kind: StatementKind<S>
   readonly #index: RowIndex
   readonly #options: TableOptions
@@ -145,30 +137,16 @@ class KindRows<S> implements Statements<S> {
   #file: StateFile<Labelled<unknown>> | undefined
 
   constructor(kind: StatementKind<S>, index: RowIndex, options: TableOptions) {
+    this.path = fileOf(kind.name)
     this.#kind = kind
     this.#index = index
     this.#options = options
   }
 
   async restore(): Promise<void> {
-    const { files } = this.#options
-    const { name, released, formerCopy } = this.#kind
-    const file = await files.open(fileOf(name), { parse: parseSaved, text: () => this.#text() })
-    this.#file = file
-    const migrated = released?.parse(await files.read(released.file))
-    const copied = parseSaved(formerCopy && (await files.read(formerCopy).catch(withoutFault)))
-    // The file of the table comes last, because the others may be outdated.
-    for (const one of [...(migrated ?? []), ...(copied ?? [])]) this.#load(one)
-    const unreadable = file.restored.filter(one => !this.#load(one))
+    this.#file = await this.#options.openFile(this.path, { parse: parseSaved, text: () => this.#text() })
+    const unreadable = this.#file.restored.filter(one => !this.#load(one))
     this.#unreadable = Map.groupBy(unreadable, ([label]) => label)
-    const obsolete = [migrated && released?.file, copied && formerCopy].filter(path => path !== undefined)
-    if (obsolete.length === 0) return
-    file.write()
-    // An edge with a full disk starts too. The file logs the failure, and the next start migrates again.
-    await file.saved().then(
-      () => Promise.all(obsolete.map(path => files.remove(path))),
-      () => {},
-    )
   }
 
   /** Returns false if the schema refuses the statement. */
@@ -203,13 +181,7 @@ class KindRows<S> implements Statements<S> {
   }
 
   isIntact(): boolean {
-    return !this.#options.damage?.has(...this.files())
-  }
-
-  /** Includes the file of release 0.3.0, which may have been damaged before its migration. */
-  files(): string[] {
-    const { name, released } = this.#kind
-    return released === undefined ? [fileOf(name)] : [fileOf(name), released.file]
+    return !this.#options.damage?.has(this.path)
   }
 
   /** Undefined for a kind that does not keep track. */
@@ -218,8 +190,7 @@ class KindRows<S> implements Statements<S> {
   }
 
   requireIntact(): void {
-    for (const file of this.files())
-      this.#options.damage?.requireIntact(file, `the list of ${this.#kind.name}`)
+    this.#options.damage?.requireIntact(this.path, `the list of ${this.#kind.name}`)
   }
 
   add(label: string, json: unknown, isVouched = false): Verdict {
@@ -319,7 +290,7 @@ export class StatementTable {
     string,
     Pick<
       KindRows<unknown>,
-      'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent' | 'isIntact' | 'files' | 'isFor'
+      'addFromEdge' | 'saved' | 'rowsOf' | 'prune' | 'isCurrent' | 'isIntact' | 'path' | 'isFor'
     >
   >()
 
@@ -354,11 +325,10 @@ export class StatementTable {
   async caughtUp(damagedThere: readonly string[], currentThere: readonly string[] = []): Promise<void> {
     const { damage } = this.#options
     for (const [kind, rows] of this.#kinds) {
-      const repairable = rows.files().filter(file => damage?.list(file).some(one => one.hadPeers))
-      if (damagedThere.includes(kind) || repairable.length === 0) continue
+      if (damagedThere.includes(kind) || !damage?.list(rows.path).some(one => one.hadPeers)) continue
       if (rows.isCurrent() !== undefined && !currentThere.includes(kind)) continue
       await rows.saved()
-      for (const file of repairable) damage?.resolve(file)
+      damage.resolve(rows.path)
     }
   }
 

@@ -208,11 +208,10 @@ export class TestNetwork {
       messages.push(JSON.stringify(message))
       return parseJson(schema, messages.at(-1)!, 'bytes/malformed', 'a message')
     }
-    const files = { open, async read() {}, async remove() {} }
     const exchange = new StatementExchange({
       table: new StatementTable({
         ...this.tableLimits,
-        files,
+        openFile: open,
         damage,
         isRegistered: label => this.owners.has(label),
       }),

@@ -33,7 +33,7 @@ const parts = ['base', 'config', ...coreFolders, 'services']
 /** The folders that each folder may import besides itself; `edge/sites` allows only that part of `edge`. */
 const mayImport: Record<string, readonly string[]> = {
   base: [],
-  config: ['base'],
+  config: ['base', 'migrations/settings-file.ts'],
   resolver: ['base'],
   edge: ['base'],
   content: ['base'],

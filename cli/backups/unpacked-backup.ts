@@ -140,7 +140,7 @@ function throwDamaged(name: string): never {
 }
 
 async function addressesIn(folder: string, { data, workingFolder }: Manifest): Promise<Addresses> {
-  const { settings } = await readSettings({ config: join(folder, 'edge.json'), set: [] })
+  const { settings } = await readSettings({ config: join(folder, 'edge.json'), mayBeOld: true, set: [] })
   const outside = join(folder, 'files', 'chain.addresses')
   const inside = join('/', relative(data, resolve(workingFolder, settings['chain.addresses'])))
   const addresses = await readAddresses(existsSync(outside) ? outside : join(folder, 'data', inside))

@@ -5,17 +5,19 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { measureMachine } from '../../base/io/measure-machine.ts'
 import { useOwnEdge } from '../../base/io/own-edge.ts'
 import type { Settings } from '../../config/all-settings.ts'
+import { withKeptDefaults } from '../../config/io/kept-defaults.ts'
 import { type GivenSettings, readSettings } from '../../config/io/read-settings.ts'
 import { privateDefaults } from '../../config/private-defaults.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
-import { earlierFormatOf, isNewFolder } from '../../services/io/folder-format.ts'
 import { offerEdgeSecret } from './offer-edge-secret.ts'
 import { ownEdgeOf } from './own-edge.ts'
 
 export interface EdgeOptions {
   data?: string
   config?: string
+  /** Default: true. */
+  mayBeOld?: boolean
   preset: string
   set: string[]
 }
@@ -31,9 +33,11 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
       hint: 'Specify a folder for its identity, content and state. `inxt serve` runs a single server without one.',
     })
   }
-  const given = await readSettings(options, async (settings, names) => ({
+  const given = await readSettings({ mayBeOld: true, ...options }, async (settings, names) => ({
     ...(await networkDefaults(settings, data)),
-    ...(names.has('functions.storeBytesMax') && (await databaseDefault(settings, data))),
+    ...(names.has('functions.storeBytesMax') && {
+      'functions.databaseBytesMax': settings['functions.storeBytesMax'],
+    }),
   }))
   if (given.settings['chain.addresses'] === '') {
     throw new Fault(
@@ -46,20 +50,14 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
   }
   useOwnEdge(ownEdgeOf(given.settings))
   offerEdgeSecret(data, given.settings)
-  return { data, ...given }
+  return { data, ...given, settings: await withKeptDefaults(given, data) }
 }
 
 async function networkDefaults(settings: Settings, data: string): Promise<Partial<Settings>> {
   // The commands that need this file report its faults.
   const addresses = await readAddresses(settings['chain.addresses']).catch(withoutFault)
   if (!addresses || !isPrivateNetwork(addresses)) return {}
-  return privateDefaults(await measureMachine(data), isNewFolder(data))
-}
-
-/** Applies the limit of stores to databases too, unless these could outgrow it under release 0.5.0 (format 2). */
-async function databaseDefault(settings: Settings, data: string): Promise<Partial<Settings>> {
-  const hadOwnLimit = (await earlierFormatOf(data)) >= 2
-  return hadOwnLimit ? {} : { 'functions.databaseBytesMax': settings['functions.storeBytesMax'] }
+  return privateDefaults(await measureMachine(data))
 }
 
 /** Chain and wallet as the running edge uses them. */

@@ -3,23 +3,29 @@
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
-import { parseJsonText, type RepeatedKey } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText, type RepeatedKey } from '../../base/text/json-with-comments.ts'
+import type { ConvertedSettings } from '../../migrations/settings-file.ts'
 import type { Settings } from '../all-settings.ts'
-import { type Layer, namesIn, type RenamedSetting, renamedIn, settingsFrom } from '../merge-settings.ts'
+import { type Layer, namesIn, settingsFrom } from '../merge-settings.ts'
 import { presets } from '../presets.ts'
 
 export interface SettingsSources {
   readonly preset?: string
   /** Path of a JSON file. */
   readonly config?: string
+  /** Whether an earlier release may have run an edge with that file. */
+  readonly mayBeOld?: boolean
   /** Settings as `name=value`. */
   readonly set: readonly string[]
 }
 
 export interface GivenSettings {
   readonly settings: Settings
-  readonly renamed: readonly RenamedSetting[]
-  /** Keys that the file has twice, each with its line. The last value counts, as in earlier releases. */
+  /** The names that a source has given. */
+  readonly names: ReadonlySet<string>
+  /** Present if the file has former names. */
+  readonly converted: ConvertedSettings | undefined
+  /** Keys that the file has twice, each with its line. The last value counts. */
   readonly repeated: readonly RepeatedKey[]
 }
 
@@ -28,24 +34,29 @@ export interface GivenSettings {
  * config/unreadable or config/invalid.
  */
 export async function readSettings(
-  { preset, config, set }: SettingsSources,
+  { preset, config, mayBeOld, set }: SettingsSources,
   defaultsFor?: (given: Settings, givenNames: ReadonlySet<string>) => Promise<Partial<Settings>>,
 ): Promise<GivenSettings> {
   const layers: Layer[] = []
   const repeated: RepeatedKey[] = []
   if (preset !== undefined) layers.push(presetLayer(preset))
-  if (config !== undefined) layers.push(await readLayer(config, key => repeated.push(key)))
+  let converted: ConvertedSettings | undefined
+  if (config !== undefined) {
+    const text = await readTextFile(config)
+    const layer = parseLayer(config, text, key => repeated.push(key))
+    if (mayBeOld) converted = (await import('../../migrations/settings-file.ts')).convertSettings(text)
+    layers.push(converted ? parseLayer(config, converted.text, keepLastKey) : layer)
+  }
   layers.push(assignmentLayer(set))
+  const names = namesIn(layers)
   if (defaultsFor)
-    layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers), namesIn(layers)) })
-  return { settings: settingsFrom(layers), renamed: renamedIn(layers), repeated }
+    layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers), names) })
+  return { settings: settingsFrom(layers), names, converted, repeated }
 }
 
-export function logWarnings({ renamed, repeated }: GivenSettings, log: Log): void {
+export function logWarnings({ repeated }: GivenSettings, log: Log): void {
   for (const { line, what } of repeated)
     log.warn({ line, what }, 'the settings file has a key twice: remove one')
-  for (const { source, oldName, newName } of renamed)
-    log.warn({ source, oldName, newName }, 'a setting is given under its old name: use the new one')
 }
 
 /** Fault config/invalid. */
@@ -61,9 +72,7 @@ function presetLayer(name: string): Layer {
   throw new Fault('config/invalid', `--preset ${name}: there is no such preset (${known})`)
 }
 
-/** Throws Fault config/unreadable or config/invalid. */
-export async function readLayer(path: string, onRepeated?: (key: RepeatedKey) => void): Promise<Layer> {
-  const text = await readTextFile(path)
+function parseLayer(path: string, text: string, onRepeated: (key: RepeatedKey) => void): Layer {
   try {
     return { source: path, values: parseJsonText(text, onRepeated) }
   } catch (cause) {

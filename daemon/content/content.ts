@@ -51,14 +51,12 @@ const reconcileMs = 2000
 const startDelayMs = 1000
 /** Lag behind the chain beyond which an edge no longer knows which sites are live. */
 const behindMsMax = 120_000
-/** Files that name versions to keep, with those of release 0.3.0. */
+/** Files that name versions to keep. */
 const listsOfVersions = [
   'statements/versions.json',
   'statements/past-versions.json',
   'statements/pins.json',
   'followed-roots.json',
-  'kept-versions.json',
-  'pins.json',
 ]
 
 /** Starts the shell at startup, so that spawning it delays no visitor. */

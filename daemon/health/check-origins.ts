@@ -7,10 +7,9 @@ import type { RuleCache } from '../../edge/sites/rule-files.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import { ownEdge } from '../../services/domains/zone-secrets.ts'
 import { type HealthChecks, observersMax } from '../../services/health/health-checks.ts'
-import { type CheckedSite, originTargets } from '../../services/health/origin-targets.ts'
+import { originTargets } from '../../services/health/origin-targets.ts'
 import { SiteTargets } from '../../services/health/site-targets.ts'
 import type { Host, Service } from '../../services/host.ts'
-import { readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
 import type { SiteTrust } from '../../services/trust/site-trust.ts'
 import { originServers } from '../http/origins.ts'
 
@@ -58,12 +57,6 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
     const holders = peers.responsibleFor(root, Math.min(observersMax, settings['content.replicas']))
     return holders.map(({ peer }) => peer).filter(peer => able.includes(peer))
   }
-  const isUpgraded = (readEarlierRelease(host.folder)?.format ?? 0) > 0
-  const defaultCheck = (): CheckedSite['defaultCheck'] => {
-    const setting = isPrivateNetwork ? settings['origin.defaultCheck'] : 'off'
-    if (setting === 'auto') return isUpgraded ? 'withheld' : 'on'
-    return setting === 'on' ? 'on' : 'off'
-  }
   const targets = new SiteTargets(host, {
     // A test restore must not disturb the origins of its original.
     labels: () =>
@@ -74,7 +67,7 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
         label,
         tenure,
         clock,
-        defaultCheck: defaultCheck(),
+        hasDefaultCheck: isPrivateNetwork && settings['origin.defaultCheck'] !== 'off',
         checksOwnChoice:
           isPrivateNetwork && sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self),
         observers: () => observersOf(label, root),

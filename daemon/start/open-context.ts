@@ -10,14 +10,12 @@ import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { SettingName, Settings } from '../../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadSettings } from '../../config/reloadable-settings.ts'
-import { convertFolder } from '../../migrations/convert-folder.ts'
 import { identityFile } from '../../services/backups/io/deleted-files.ts'
 import { openDamagedFiles } from '../../services/backups/io/watch-damage.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext, ServiceContext } from '../../services/edge-context.ts'
 import { openUsageStore, queriesFile, trafficDetailsFile } from '../../services/usage/io/usage-store.ts'
 import { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
-import { noteEarlierRelease } from '../earlier-releases/note-data-folder.ts'
 import { SettingFiles } from '../setting-files/setting-files.ts'
 
 /** The side of the context that only the composition root uses. */
@@ -36,8 +34,6 @@ export async function openContext(
 ): Promise<{ readonly context: ServiceContext; readonly control: ContextControl }> {
   const { settings, folder, log, stack } = given
   await makeFolder(folder)
-  await noteEarlierRelease(folder, log)
-  await convertFolder(folder, log)
   const identity = await stat(join(folder, identityFile)).catch(() => undefined)
   stack.use(await openClockFile(folder, log, identity?.mtime.getTime()))
   const meter = createMeter()

@@ -15,6 +15,7 @@ const irreplaceable = [
   'contracts.json',
   'network.json',
   'edge.json',
+  'kept-defaults.json',
   'own.deny',
   'restored',
   'withdrawn',
@@ -33,7 +34,7 @@ const irreplaceable = [
   'payments.sqlite',
   'evidence',
   'damage',
-  // Earlier releases wrote these, and the edge migrates them
+  // The copy from before an upgrade needs these, which migrations/ converts
   'kept-versions.json',
   'pins.json',
   'private-services.json',
@@ -55,7 +56,6 @@ const mirrored = [
   'inherited-trust.json',
   'hosting/applications.json',
   'hosting/claims.json',
-  'earlier-release.json',
 ]
 
 /** Rebuildable files that a backup contains, so that a restored edge serves at once. */
@@ -64,7 +64,8 @@ const rebuildable = [
   'epoch.json',
   'format.json',
   'peer-features.json',
-  // Release 0.6.0 wrote these, and the edge migrates them
+  // The copy from before an upgrade needs these, which migrations/ converts
+  'earlier-release.json',
   'newer-rules.json',
   'device-previews.json',
   'certificates',

@@ -9,7 +9,7 @@ import { ServerState } from '../../edge/proxy/server-states.ts'
 import { noBody, noTrailers } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { readRules } from '../../edge/sites/rule-files.ts'
-import { type CheckedSite, originTargets } from './origin-targets.ts'
+import { originTargets } from './origin-targets.ts'
 
 type Answer = (asked: string) => number | string
 
@@ -18,7 +18,7 @@ function setUp(
   redirects: string,
   origin: object | undefined,
   answer: Answer,
-  defaultCheck: CheckedSite['defaultCheck'] = 'on',
+  defaultCheck: 'on' | 'off' = 'on',
 ) {
   const proxy = origin && { '_proxy.json': utf8(JSON.stringify({ origins: { 'http://a.test': origin } })) }
   const { rules, errors } = readRules({ _redirects: utf8(redirects), ...proxy })
@@ -29,7 +29,7 @@ function setUp(
     label: 'shop',
     tenure: 'shop',
     clock: realClock,
-    defaultCheck,
+    hasDefaultCheck: defaultCheck === 'on',
     checksOwnChoice: true,
     observers: () => [],
     hosts: () => ['shop.test', 'www.shop.test', 'shop.inxt'],
@@ -120,13 +120,6 @@ test('the edge uses its own results to choose a server', async () => {
   const states = []
   for (let i = 0; i < 2; i++) states.push(await probe().then(() => new ServerState(notes, 0).isHealthy))
   assert.deepEqual(states, [true, false])
-})
-
-test('an upgraded edge sends no default check, and names the setting', async () => {
-  const { asked, probe } = setUp(whole, undefined, () => 502, 'withheld')
-  assert.match(await probe(), /^not-checked .*origin\.defaultCheck=on$/)
-  assert.deepEqual(asked, [])
-  assert.match(await setUp(whole, { healthPath: '/up' }, () => 502, 'withheld').probe(), /^failing /)
 })
 
 test('the default check requests only a start page, also after a redirect', async () => {

@@ -25,8 +25,8 @@ export interface CheckedSite {
   readonly label: string
   readonly tenure: string
   readonly clock: Clock
-  /** Whether origins without a health path are checked. With `withheld`, they are shown as not checked. */
-  readonly defaultCheck: 'on' | 'withheld' | 'off'
+  /** Whether origins without a health path are checked. */
+  readonly hasDefaultCheck: boolean
   /** Whether this edge checks the servers among which it chooses, even without visitors. */
   readonly checksOwnChoice: boolean
   readonly observers: () => readonly string[]
@@ -53,8 +53,7 @@ const triedHostsMax = 3
 export function originTargets({ redirects, proxy }: SiteRules, site: CheckedSite): Target[] {
   return redirects.origins.flatMap(origin => {
     const settings = proxy?.origins.get(origin)
-    if (settings?.check === 'none' || (settings?.health === undefined && site.defaultCheck === 'off'))
-      return []
+    if (settings?.check === 'none' || (settings?.health === undefined && !site.hasDefaultCheck)) return []
     const check =
       settings?.health ?? defaultCheckOf(redirects.rules.filter(rule => rule.proxiedTo === origin))
     const urls = [origin, ...(settings?.fallbacks ?? [])]
@@ -109,8 +108,6 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
     isAlwaysChecked: hasSpares && site.checksOwnChoice,
     pace: { intervalS, retryS: Math.min(intervalS, retryS), failures, successes, successesMax: 4 },
     async probe() {
-      if (check.isDefault && site.defaultCheck === 'withheld')
-        return notChecked('it has no check of its own, and upgraded edges need origin.defaultCheck=on')
       const beganAt = site.clock.now()
       const result = { ...(await probeOrigin(server, site)), usedTls: url.startsWith('https:') }
       // Visitors may send a host that the server knows.

@@ -1,17 +1,16 @@
 // Connects the table of signed statements (services/statement-table.ts) to the data folder and to the other edges.
 
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
-import { openStateFile, readState } from '../../base/io/state-file.ts'
+import { openStateFile } from '../../base/io/state-file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
 import type { StorageContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import { StatementExchange, statementMessages, tickMs } from '../statement-exchange.ts'
-import { StatementTable, type TableFiles } from '../statement-table.ts'
+import { type OpenTableFile, StatementTable } from '../statement-table.ts'
 
 export interface StatementPart extends Pick<StatementExchange, 'open' | 'compareSoon'> {
   /** Call it when all kinds are open. Statements also end by dates, so none is deleted while the clock is wrong. */
@@ -25,26 +24,21 @@ export function tableFiles({
   log,
   stack,
   damage,
-}: Pick<StorageContext, 'damage' | 'folder' | 'log' | 'stack'>): TableFiles {
-  return {
-    async open(name, codec) {
-      // The URL of a webhook is a secret.
-      const file = await openStateFile(join(folder, name), { ...codec, damage, mode: 0o600 }, log)
-      stack.defer(() => file.close())
-      return file
-    },
-    read: name => readState(join(folder, name), json => json, damage),
-    // A file that stays is migrated again, which changes nothing.
-    remove: name => rm(join(folder, name)).catch(() => {}),
+}: Pick<StorageContext, 'damage' | 'folder' | 'log' | 'stack'>): OpenTableFile {
+  return async (name, codec) => {
+    // The URL of a webhook is a secret.
+    const file = await openStateFile(join(folder, name), { ...codec, damage, mode: 0o600 }, log)
+    stack.defer(() => file.close())
+    return file
   }
 }
 
-/** Call it long before the HTTP port opens. Until then, other edges take this one for a release without the table. */
+/** Call it long before the HTTP port opens. Until then, other edges cannot exchange statements with this one. */
 export function openStatements(context: StorageContext, network: Network, isPrivate: boolean): StatementPart {
   const { log, stack } = context
   const onBug = (err: unknown): void => log.error({ err }, 'exchanging statements failed because of a bug')
   const table = new StatementTable({
-    files: tableFiles(context),
+    openFile: tableFiles(context),
     damage: context.damage,
     isRegistered: label => network.name(label) !== undefined,
   })

@@ -1,7 +1,6 @@
 // The newest pin of each site that follows its pins (registry-contract/signed/pinning-key.ts), as a kind in the table
 // of signed statements. A pin stays when its key is revoked later, because it is the live version.
 
-import * as v from 'valibot'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
 import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
 import { isPinSource, pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
@@ -12,11 +11,6 @@ import { followingApi } from './api/following.ts'
 import type { FollowedSite } from './followed-site.ts'
 
 type FindSite = (label: string, source: string) => Pick<FollowedSite, 'refresh'> | undefined
-
-const releasedFile = v.object({
-  version: v.literal(1),
-  notes: v.array(v.tuple([v.string(), followingApi.note.body])),
-})
 
 export class PinNotes {
   readonly #notes: SharedStatements<PinNote>
@@ -38,7 +32,6 @@ export class PinNotes {
           if (siteOf(label, other) === undefined) notes.delete(label, other)
         siteOf(label, note)?.refresh()
       },
-      released: { file: 'pins.json', parse: json => (v.is(releasedFile, json) ? json.notes : undefined) },
     })
     return new PinNotes(notes)
   }

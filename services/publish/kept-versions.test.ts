@@ -159,15 +159,6 @@ test('earlier versions are served after a start without the chain', async () => 
   assert.deepEqual([await find(earlier), chain.reads], [{ root: earlier, isPreview: false }, 1])
 })
 
-test('the file of release 0.3.0 becomes statements with their signers', async () => {
-  const { kind, name } = await start()
-  const note = noteOf(builder, true, draft)
-  assert.deepEqual(
-    kind.released!.parse({ version: 1, names: [{ label: 'shop', owner: name.owner, notes: [note] }] }),
-    [['shop', { owner: name.owner, by: accountOf(builder), note }]],
-  )
-})
-
 test('notes end with a sale, and the list with an unpublish', async () => {
   const { kept, addAll, name } = await start()
   const preview = noteOf(owner, true, draft)

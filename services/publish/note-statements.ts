@@ -40,10 +40,6 @@ const previewsMax = 20
 const aheadMsMax = 300_000
 const note = publisherApi.keepVersions.body
 export const noteSchema = v.object({ owner: v.string(), by: v.string(), note })
-const releasedFile = v.object({
-  version: v.literal(1),
-  names: v.array(v.object({ label: v.string(), owner: v.string(), notes: v.array(note) })),
-})
 
 export const branchOf = ({ versions }: VersionNote): string | undefined => versions[0]!.branch
 export const newestFirst = (a: StoredNote, b: StoredNote): number => b.note.at - a.note.at
@@ -76,16 +72,6 @@ export function noteKind(rules: NoteRules, onAdded: NonNullable<StatementKind<St
     },
     isNeeded: (label, { owner }) => (nameOf(label)?.owner ?? owner) === owner,
     onAdded,
-    formerCopy: 'device-previews.json',
-    released: {
-      file: 'kept-versions.json',
-      parse: json =>
-        v.is(releasedFile, json)
-          ? json.names.flatMap(({ label, owner, notes }) =>
-              notes.map(one => [label, storedNote(network, label, owner, one)] as const),
-            )
-          : undefined,
-    },
   } satisfies StatementKind<StoredNote> as StatementKind<StoredNote>
 }
 

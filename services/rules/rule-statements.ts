@@ -57,7 +57,6 @@ export function ruleKind(
     bytesMax: ruleLimits.ruleBytesMax + 1024,
     subjectOf: ({ id }) => id,
     isNeeded,
-    formerCopy: 'newer-rules.json',
     judge(label, change, stored) {
       const known = stored?.owner === change.owner ? stored : undefined
       if (!isNeeded(label, change) || (known !== undefined && !replaces(change, known))) return 'old'

@@ -15,6 +15,7 @@ import { Redis } from 'ioredis'
 import { utf8 } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { importRedisFolder } from '../../migrations/redis-folder.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { openDamagedFiles } from '../../services/backups/io/watch-damage.ts'
@@ -188,7 +189,8 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     await direct.hset('v:shop\0key', { version: '7', expires: '', value: box })
     server.kill()
     await once(server, 'exit')
-    const old = { folder, log: silentLog, damage: await openDamagedFiles({ folder, log: silentLog }) }
+    const damage = await openDamagedFiles({ folder, log: silentLog })
+    const old = { folder, format: 1, settings: settingsFrom([]), log: silentLog, damage }
     await writeFile(join(folder, 'stores.sqlite'), '')
     await importRedisFolder(old)
     assert.ok(existsSync(values), 'a folder that a later release has ignored stays')

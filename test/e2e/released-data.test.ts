@@ -13,10 +13,11 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { damageFile } from '../../base/io/testing-damage.ts'
+import { programVersion } from '../../base/io/version.ts'
 import { offerEdgeSecretAt } from '../../client/server/offer-edge-secret.ts'
 import { withSettings } from '../../config/edit-settings.ts'
 import { installedCountryFile } from '../../services/io/country-file.ts'
-import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
+import { folderFormat, readFormatMark } from '../../services/io/folder-format.ts'
 import { lostIn } from '../releases/compare-json.ts'
 import { releasesWith } from '../releases/recordings.ts'
 import { unlisted } from '../releases/removed-names.ts'
@@ -59,12 +60,14 @@ for (const version of releasesWith('data.tar.gz'))
         )
       })
 
-    test('only a version of release 0.4.0 keeps the defaults of that release', () => {
-      const { content: cid } = network.recorded('outputs.json')['name show shop']
-      assert.match(cid, /^baf/)
-      const isEarlier = earlierVersionsIn(join(network.folder, 'edge'))
-      assert.equal(isEarlier('shop', cid), version === '0.4.0')
-      assert.equal(isEarlier('new-site', cid), false)
+    test('the folder is converted, and only releases up to 0.5.0 keep origins unchecked', async () => {
+      const data = join(network.folder, 'edge')
+      assert.deepEqual(await readFormatMark(data), {
+        version: folderFormat,
+        writtenBy: programVersion().version,
+      })
+      const kept = JSON.parse(await readFile(join(data, 'kept-defaults.json'), 'utf8'))
+      assert.equal(kept['origin.defaultCheck'], ['0.4.0', '0.5.0'].includes(version) ? 'off' : undefined)
     })
 
     test('the members keep their roles, and the first version can be made live again', async () => {

@@ -1,7 +1,6 @@
 // Generates docs/reference/settings.md from the definitions of the settings.
 
 import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
-import { renamedSettings } from '../../config/earlier-releases/renamed-settings.ts'
 import { presets } from '../../config/presets.ts'
 import { isReloadable } from '../../config/reloadable-settings.ts'
 import type { SettingDefinition } from '../../config/setting-definition.ts'
@@ -123,7 +122,6 @@ export function settingsPage(): string {
   const devnet = Object.entries(presets.devnet).map(
     ([name, value]) => `| \`${name}\` | \`${typed(name, value)}\` |`,
   )
-  const renamed = Object.entries(renamedSettings).map(([old, name]) => `| \`${old}\` | \`${name}\` |`)
   return `${introduction}
 ${contents.join('\n')}
 
@@ -137,14 +135,6 @@ ${section('Fine-tuning', others.filter(isFineTuning), tuningLead)}
 | setting | value |
 |---|---|
 ${devnet.join('\n')}
-
-## Old names
-
-These names are still accepted. The edge then logs the new name.
-
-| old name | new name |
-|---|---|
-${renamed.join('\n')}
 `
 }
 

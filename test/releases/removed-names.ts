@@ -30,6 +30,7 @@ export const removedNames: readonly string[] = [
   'command edge --tls-key',
 
   // Settings
+  'setting functions.storage',
   // The default has changed, because a full store evicted locks and sessions.
   'setting redis.evictionPolicy',
 

@@ -23,7 +23,7 @@ const patterns = [
   'statements/versions.json',
   'statements/*.json',
   'objects/*.json',
-  '{tenures.json,chain/role.json,earlier-release.json}',
+  '{tenures.json,chain/role.json}',
   'chain/blocks',
   '{sites.json,versions.json,registry.bin,usage.sqlite,round-trips.json}',
   'inxt-response-cache/*/responses/*',

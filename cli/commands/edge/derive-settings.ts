@@ -10,7 +10,6 @@ import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comment
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
-import { renamedSettings } from '../../../config/earlier-releases/renamed-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
@@ -101,9 +100,7 @@ export async function deriveSettings(
   const before = settingsFrom([file])
   const layer = optionLayer(options)
   const typed = settingsFrom([file, layer])
-  const names = Object.keys(layer.values as object).map(
-    name => ((renamedSettings as Record<string, string>)[name] ?? name) as SettingName,
-  )
+  const names = Object.keys(layer.values as object) as SettingName[]
   const given: Partial<Settings> = Object.fromEntries(names.map(name => [name, typed[name]]))
   const spans = valueSpans(text)
   const written = Object.fromEntries(
@@ -117,10 +114,11 @@ export async function deriveSettings(
   const offer = options.hosting
     ? usualOffer(await measureMachine(options.foreground ? data : serviceFolder))
     : {}
-  const ofNewEdge = network.ofOpenNetwork ?? (member === undefined && { 'origin.defaultCheck': 'on' })
-  const defaults = Object.entries({ ...usualSettings(data, given, network), ...ofNewEdge, ...offer }).filter(
-    ([name, value]) => value !== '' && !spans.has(name),
-  )
+  const defaults = Object.entries({
+    ...usualSettings(data, given, network),
+    ...network.ofOpenNetwork,
+    ...offer,
+  }).filter(([name, value]) => value !== '' && !spans.has(name))
   const chosen = { ...Object.fromEntries(defaults), ...given, ...values }
   const shared = sharingSettings({ ...before, ...chosen }, options)
   const derived = withSettings(text, { ...chosen, ...shared })

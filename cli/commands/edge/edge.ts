@@ -2,7 +2,7 @@
 
 import { readdir } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
@@ -13,17 +13,20 @@ import { openLog } from '../../../base/io/log.ts'
 import { fixOwnEdge } from '../../../base/io/own-edge.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../base/io/shutdown-signal.ts'
 import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
+import { withKeptDefaults } from '../../../config/io/kept-defaults.ts'
 import { logWarnings, refuseRepeated } from '../../../config/io/read-settings.ts'
 import { handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
 import { checkFilesOf, findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
 import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
+import { convertFolder } from '../../../migrations/convert-folder.ts'
 import { backgroundMs } from '../../../services/functions/process-supervisor.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
 import { printWarning } from '../../terminal.ts'
 import { beginUpgrade, deleteOldSavedData, noteRelease, type Upgrade } from '../upgrade/first-start.ts'
 import { checkSuffix } from './check-suffix.ts'
+import { writeConverted } from './settings-file.ts'
 
 /** Time for closing files and connections after the delay and the drain that the settings state. */
 const closeMs = 10_000
@@ -93,11 +96,12 @@ type Running = Awaited<ReturnType<typeof start>>
 
 async function start(options: EdgeOptions, setup: AfterSetup | undefined, attempt?: StartAttempt) {
   const { fault, isProven = false } = attempt ?? {}
-  const given = await edgeSettings(options)
-  const { data, settings, repeated } = given
   // An edge that has run before must start again.
-  if (setup === undefined && (await readdir(data).catch(() => [])).length === 0)
-    refuseRepeated(repeated, options.config)
+  const isNew = setup === undefined && (await readdir(options.data ?? '').catch(() => [])).length === 0
+  const given = await edgeSettings({ ...options, mayBeOld: !isNew })
+  const { data, repeated, converted } = given
+  let { settings } = given
+  if (isNew) refuseRepeated(repeated, options.config)
   await checkFilesOf('log.file', settings)
   const { log, reopen } = openLog({
     name: settings['edge.address'],
@@ -110,29 +114,39 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, attemp
   const beginsUpgrade = setup === undefined && options.preset !== 'devnet'
   const upgrade = beginsUpgrade ? await beginUpgrade(data, log) : setup?.upgrade
   const unlock = await lockEdgeFolder(data)
-  const node = await startEdge({
-    settings,
-    folder: data,
-    log,
-    isProven,
-    checkSuffix,
-    backUpAtPartner: {
-      config: options.config,
-      run: async (id, signal) =>
-        (await import('../backups/backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),
-    },
-    dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
-      (await import('./check-server.ts')).checkServer(server),
-    ),
-    test: upgrade && (status => upgrade.test(settings, status)),
-  }).catch(async error => {
+  try {
+    await convertFolder({ folder: resolve(data), settings, log })
+    settings = await withKeptDefaults(given, data)
+    // After a fault, `options.config` is the copy of the last settings.
+    if (converted && !fault) await writeConverted(options.config!, converted, log)
+    const node = await startEdge({
+      settings,
+      folder: data,
+      log,
+      isProven,
+      checkSuffix,
+      backUpAtPartner: {
+        config: options.config,
+        run: async (id, signal) =>
+          (await import('../backups/backup-at-partner.ts')).runBackupProcess(
+            { ...options, data },
+            id,
+            signal,
+          ),
+      },
+      dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
+        (await import('./check-server.ts')).checkServer(server),
+      ),
+      test: upgrade && (status => upgrade.test(settings, status)),
+    })
+    node.reportSettings(fault)
+    return { node, data, log, reopen, unlock, fault, repeated }
+  } catch (error) {
     await unlock()
     if (upgrade && !isFault(error, 'edge/not-upgraded'))
       printWarning(`the first start after the upgrade has failed. To go back: ${upgrade.wayBack}`)
     throw error
-  })
-  node.reportSettings(fault)
-  return { node, data, log, reopen, unlock, fault, repeated }
+  }
 }
 
 /** Handles SIGHUP. Invalid settings are reported and not applied. */

@@ -2,16 +2,18 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { chmod, chown, stat } from 'node:fs/promises'
+import { access, chmod, chown, constants, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
+import type { Log } from '../../../base/io/log.ts'
 import { hasKey } from '../../../base/text/endpoint-url.ts'
 import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { service } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import type { ConvertedSettings } from '../../../migrations/settings-file.ts'
 import { createTerminal, printWarning } from '../../terminal.ts'
 
 export const hostingHint = 'Run `sudo inxt edge join --hosting` on this server.'
@@ -35,10 +37,14 @@ const warned = new Set<string>()
 export async function readSettingsFile(config: string): Promise<SettingsFile> {
   const text = await readOptionalText(config)
   const exists = text !== undefined
-  const { settings, repeated } = await readSettings({ ...(exists && { config }), set: [] })
+  const { settings, repeated, converted } = await readSettings({
+    ...(exists && { config }),
+    mayBeOld: true,
+    set: [],
+  })
   for (const { line, what } of warned.has(config) ? [] : repeated) printWarning(`${config}:${line}: ${what}`)
   warned.add(config)
-  return { exists, text: text ?? '{\n  "version": 1\n}\n', settings }
+  return { exists, text: converted?.text ?? text ?? '{\n  "version": 1\n}\n', settings }
 }
 
 /**
@@ -62,4 +68,22 @@ export async function writeSettings(file: string, text: string): Promise<void> {
   createTerminal(process.stderr).line(
     `\n  ${file} contains the key of a provider, so only ${readers} can read it.`,
   )
+}
+
+/** The service may not write to /etc, nor a container to a mounted file. The edge starts anyway. */
+export async function writeConverted(
+  file: string,
+  { text, changes }: ConvertedSettings,
+  log: Log,
+): Promise<void> {
+  try {
+    await access(file, constants.W_OK)
+    await writeSettings(await realpath(file), text)
+    log.info({ file, changes }, 'the settings file is converted')
+  } catch {
+    log.warn(
+      { file, changes },
+      'the settings file has former names, and cannot be written: change them there',
+    )
+  }
 }

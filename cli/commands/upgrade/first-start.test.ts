@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../../base/io/log.ts'
@@ -22,6 +22,7 @@ function openFolder(t: TestContext, format: number) {
   write('format.json', JSON.stringify({ version: format }))
   write('own.deny', 'first')
   const paths = upgradePaths(data)
+  if (format === folderFormat) write(relative(data, paths.note), '{ "version": 1, "release": "A" }')
   return {
     data,
     paths,
@@ -34,7 +35,7 @@ function openFolder(t: TestContext, format: number) {
 
 test('each release saves the data once, and neither a restart loop nor going back replaces the copy', async t => {
   const { data, write, saved, start } = openFolder(t, folderFormat)
-  assert.match((await start('B'))!.wayBack, /^Start inxt with the data format /)
+  assert.match((await start('B'))!.wayBack, /^Start inxt A again/)
   write('own.deny', 'second')
   assert.ok(await start('B'))
   assert.equal(saved(), 'first')
@@ -89,8 +90,8 @@ test('sandboxes are compared only under the same kernel', async t => {
   assert.equal((await start('B'))!.earlierSandbox, undefined)
 })
 
-test('a restored backup of release 0.5.0 is neither copied nor tested', async t => {
-  const { write, start } = openFolder(t, folderFormat)
+test('a restored backup is neither copied nor tested', async t => {
+  const { write, start } = openFolder(t, 2)
   write('chain/from-backup', '')
   assert.equal(await start('B'), undefined)
 })

@@ -15,9 +15,7 @@ import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { versionText } from '../../../base/io/version.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { noteEarlierRelease } from '../../../daemon/earlier-releases/note-data-folder.ts'
 import { restoreMarkIn } from '../../../services/chain/restore-mark.ts'
-import { readEarlierRelease } from '../../../services/io/earlier-releases/folder-note.ts'
 import { folderFormat, formatOfFolder, writeFormatMark } from '../../../services/io/folder-format.ts'
 import { requireStopped } from './require-stopped.ts'
 import {
@@ -58,7 +56,7 @@ export async function beginUpgrade(
   const format = (await formatOfFolder(data).catch(withoutFault)) ?? folderFormat
   if (format > folderFormat) throw newerDataFault(release, data)
   const isConverting = format < folderFormat
-  const note = (await readNote(data)) ?? noteOfEarlyRelease(data, format)
+  const note = (await readNote(data)) ?? (isConverting ? guessNote(data, format) : undefined)
   if (note === undefined) return undefined
   if (!isConverting && hasServed(note, release)) return undefined
 
@@ -80,12 +78,10 @@ export async function beginUpgrade(
   return upgrade
 }
 
-/** Releases up to 0.5.0 left no note. Nor does a backup have one, and its restore is no upgrade. */
-function noteOfEarlyRelease(data: string, format: number): UpgradeNote | undefined {
-  if (format === 1) return { release: '0.4.0 or earlier' }
-  if (format === folderFormat && existsSync(restoreMarkIn(data))) return undefined
-  const mayBeEarlier = format < folderFormat || readEarlierRelease(data) === undefined
-  return mayBeEarlier ? { release: `with the data format ${format}` } : undefined
+/** The restore of a backup is no upgrade, because the archive is its copy. Going back has used its copy up. */
+function guessNote(data: string, format: number): UpgradeNote | undefined {
+  const isRestored = existsSync(restoreMarkIn(data)) && !existsSync(upgradePaths(data).folder)
+  return isRestored ? undefined : { release: `with the data format ${format}` }
 }
 
 /** Notes that this release has served from the folder. A full disk only repeats the upgrade at the next start. */
@@ -164,7 +160,8 @@ export class Upgrade {
       if (savesData) await this.#saveData(format)
       this.#note = { ...this.#note, starting: release, ...(isConverting && { isConverted: true }) }
       await writeNote(data, this.#note)
-      if (isConverting) await this.#markAsConverted()
+      // Without the mark, the next start would save converted data in place of the good copy.
+      if (isConverting) await writeFormatMark(data, format)
     } catch (error) {
       if (!isFault(error)) throw error
       // The earlier release can open this data anyway, and an edge also starts on a full disk.
@@ -191,13 +188,6 @@ export class Upgrade {
     await (await import('./saved-data.ts')).saveData(data)
     this.#note = { ...this.#note, saved: { release: this.from, format, createdAt: new Date().toISOString() } }
     log.info({ folder: upgradePaths(data).saved }, 'the data of the earlier release is saved')
-  }
-
-  /** Without the mark, the next start would save converted data in place of the good copy. */
-  async #markAsConverted(): Promise<void> {
-    const { data, log } = this.#parts
-    await noteEarlierRelease(data, log)
-    await writeFormatMark(data, { isConverting: true })
   }
 
   /** Call it when the edge listens. Fault edge/not-upgraded, which the next starts repeat for a while. */

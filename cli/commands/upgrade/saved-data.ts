@@ -42,7 +42,7 @@ export async function saveData(data: string): Promise<void> {
 export async function restoreSavedData(data: string): Promise<string> {
   const { folder, note, saved, restoring, replaced } = upgradePaths(data)
   if (!existsSync(restoring)) {
-    await verifySavedData(saved, data)
+    await verifySavedData(saved)
     await writeRestoreMark(saved, undefined)
     const savedPaths = await replaceablePaths(saved)
     for (const path of await replaceablePaths(data))

@@ -6,7 +6,7 @@ import { withoutFault } from '../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../base/io/file.ts'
 import { type Infer, wholeNumber } from '../../../base/schema.ts'
 
-/** Backups leave out names that begin with `.backup-`, also those of release 0.5.0. */
+/** Backups leave out names that begin with `.backup-`. */
 export const upgradeFolderName = '.backup-upgrade'
 
 export function upgradePaths(data: string) {

@@ -13,8 +13,6 @@ export interface SkippedSteps {
 
 export const lockedByUpgrade = '/run/inxt-upgrade'
 const marks = {
-  /** Releases 0.6.0 and 0.7.0 ignore `noBackup` without it. */
-  switching: join(lockedByUpgrade, 'switching'),
   noBackup: join(lockedByUpgrade, 'no-backup'),
   noTest: join(lockedByUpgrade, 'no-test'),
 }
@@ -25,7 +23,7 @@ export async function announceSwitch({ skipBackup, skipTrial }: SkippedSteps): P
     for (const mark of Object.values(marks)) await rm(mark, { force: true })
   }
   await remove()
-  if (skipBackup) for (const mark of [marks.switching, marks.noBackup]) await writeFile(mark, '')
+  if (skipBackup) await writeFile(marks.noBackup, '')
   if (skipTrial) await writeFile(marks.noTest, '')
   return { [Symbol.asyncDispose]: remove }
 }

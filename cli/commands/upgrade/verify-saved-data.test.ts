@@ -17,19 +17,13 @@ const harms: Record<string, (path: string) => void> = {
   overwritten: path => fs.writeFileSync(path, fs.readFileSync(path).fill(0, 40, 110)),
 }
 
-for (const [release, hasChecksums] of [
-  ['0.4.0', false],
-  ['0.5.0', false],
-  ['0.6.0', false],
-  ['0.6.0', true],
-] as const)
-  test(`data of ${release} ${hasChecksums ? 'with' : 'without'} checksums must be whole`, async () => {
+for (const release of ['0.4.0', '0.9.0'])
+  test(`the saved data of ${release} must be whole`, async () => {
     using folder = fs.mkdtempDisposableSync(join(tmpdir(), 'inxt-saved-'))
     execFileSync('tar', ['-xzf', join(releases, release, 'data.tar.gz'), '-C', folder.path])
     const data = join(folder.path, 'edge')
     const { saved, replaced } = upgradePaths(data)
     await saveData(data)
-    if (!hasChecksums) fs.rmSync(join(saved, checksumsName))
     fs.writeFileSync(join(data, 'own.deny'), 'newer')
     for (const file of ['chain/blocks', 'stores.sqlite', 'values.sqlite', 'identity.pem', 'contracts.json']) {
       const whole = fs.readFileSync(join(saved, file))

@@ -58,12 +58,6 @@ export function withReceivedAt(head: Buffer, receivedAt: (times: Times) => numbe
   return Buffer.concat([head.subarray(0, start), Buffer.from(JSON.stringify(all))])
 }
 
-/** Whether a head lacks `isPublic`. The release that saved it also stored the pages of users with cookies. */
-export function mayBePersonal(head: Buffer): boolean {
-  const [, , , , , , , isPublic] = JSON.parse(head.toString('utf8', head.indexOf(lineFeed) + 1))
-  return isPublic === undefined
-}
-
 /** Every method needs a transaction. */
 export class Heads {
   readonly #entries: Entries

@@ -21,7 +21,7 @@ import type { Numbering } from '../../cache/store/layout.ts'
 
 /** Raise the version when records, heads, keys or their hash function change. */
 const manifest = v.object({
-  version: v.literal(1),
+  version: v.literal(2),
   seeds: v.tuple([v.number(), v.number()]),
   terms: v.string(),
   identity: v.string(),
@@ -105,7 +105,7 @@ export class CacheFolder implements Numbering {
     await makeFolder(this.#path, modes.folder)
     await writeFile(join(this.#path, 'created'), '', { mode: modes.file })
     await syncFolder(this.#path)
-    const json = JSON.stringify({ version: 1, seeds: this.seeds, terms, identity: await this.#identity() })
+    const json = JSON.stringify({ version: 2, seeds: this.seeds, terms, identity: await this.#identity() })
     await writeWhole(this.#manifest, withChecksum(json), { file: modes.file })
   }
 }

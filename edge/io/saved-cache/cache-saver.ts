@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { delay } from '../../../base/io/clock.ts'
 import { noRow } from '../../../base/io/threads/row-table.ts'
 import type { StoreParts } from '../../cache/store/flights.ts'
-import { mayBePersonal, withReceivedAt } from '../../cache/store/heads.ts'
+import { withReceivedAt } from '../../cache/store/heads.ts'
 import { variable } from '../../cache/store/layout.ts'
 import {
   copyEntry,
@@ -209,7 +209,7 @@ export class CacheSaver {
   async #restore(record: RecordFile, restored: Set<number>): Promise<void> {
     const { saved, entries } = this.#parts
     const found = saved.verdict === 'trusted' && record.indexRow !== noRow && this.#records.read(record)
-    if (!found || mayBePersonal(found.head)) return this.#records.remove(record)
+    if (!found) return this.#records.remove(record)
     const { file, bodyBytes, savedAt } = found
     const isAllowed = bodyBytes <= (entries.options.files?.bytesMax ?? 0) / 2
     // On a full disk, a restart gives back the space of the large bodies.

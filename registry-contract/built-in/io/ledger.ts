@@ -8,7 +8,7 @@ import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex } from '../../../base/bytes.ts'
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 import { keepAside } from '../../../base/io/damaged-files.ts'
 import { makeFolder, syncFolder, unwritten, writeWhole } from '../../../base/io/file.ts'
 import type { RpcAnswer, RpcRefusal } from '../../io/rpc-endpoint.ts'
@@ -114,8 +114,6 @@ export class Ledger {
     }
     if (database.height() < (options.lastBlock ?? -1))
       throw file.damaged(`block ${database.height() + 1} is missing`)
-    // An edge also starts on a full disk.
-    await database.copyLines(file).catch(withoutFault)
     stack.move()
     return ledger
   }

@@ -48,6 +48,10 @@ function minedOf({ number, position, fields }: Record<string, unknown>): MinedTr
   return { ...JSON.parse(`${fields}`), number, position }
 }
 
+/** A damaged file is replaced by an empty one. Faults: state/locked, config/unreadable. */
+export const openStateTables = (path: string): Promise<DatabaseSync> =>
+  openDatabase({ path, schema, bytesMax: 2 ** 40, onBroken() {} })
+
 export class StateDatabase {
   readonly #database: DatabaseSync
   readonly #path: string
@@ -60,9 +64,8 @@ export class StateDatabase {
     this.#path = path
   }
 
-  /** A damaged file is replaced by an empty one. Faults: state/locked, config/unreadable. */
   static async open(path: string): Promise<StateDatabase> {
-    return new StateDatabase(await openDatabase({ path, schema, bytesMax: 2 ** 40, onBroken() {} }), path)
+    return new StateDatabase(await openStateTables(path), path)
   }
 
   readonly node = (key: string): Uint8Array | undefined => {
@@ -98,17 +101,6 @@ export class StateDatabase {
     const line = `${this.#one('SELECT line FROM lines WHERE hash = ?', hash)}`
     if (isLineOfBlock(line, hash) && line.length === this.endOf(number) - this.endOf(number - 1)) return line
     throw new Fault('state/broken', `there is no other copy of block ${number}`)
-  }
-
-  /** Copies the intact lines of the blocks that releases up to 0.6.0 have stored. Fault state/unwritten. */
-  async copyLines(file: BlockFile): Promise<void> {
-    const rows = this.#all('SELECT number, hash FROM blocks WHERE hash NOT IN (SELECT hash FROM lines)')
-    this.#change(() => {
-      for (const { number, hash } of rows) {
-        const line = file.text(this.endOf(Number(number) - 1), this.endOf(Number(number)))
-        if (isLineOfBlock(line, `${hash}`)) this.#run('INSERT INTO lines VALUES (?, ?)', `${hash}`, line)
-      }
-    })
   }
 
   edgesAt(number: number): ChainEdge[] {

@@ -52,7 +52,11 @@ export async function layState({ files }: TeamState, stage: string): Promise<boo
 async function layOutside(stage: string, name: string, content: Buffer): Promise<void> {
   const draft = join(stage, 'draft')
   await fs.writeFile(draft, content, { mode: 0o600 })
-  if (name === 'edge.json' && !(await readSettings({ config: draft, set: [] }).catch(withoutFault))) return
+  if (
+    name === 'edge.json' &&
+    !(await readSettings({ config: draft, mayBeOld: true, set: [] }).catch(withoutFault))
+  )
+    return
   await fs.mkdir(dirname(join(stage, name)), { recursive: true })
   await fs.rm(join(stage, name), { recursive: true, force: true })
   await fs.rename(draft, join(stage, name))

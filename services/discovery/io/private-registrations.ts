@@ -31,8 +31,6 @@ export interface PrivateRegistrations {
   requireIntact(): void
 }
 
-/** Release 0.3.0 wrote this file. */
-const releasedList = v.object({ version: v.literal(1), records: v.array(v.string()) })
 const verify = createVerify()
 
 function read(text: string): { record: SignedRecord; site: string; key: string } | undefined {
@@ -45,7 +43,7 @@ function read(text: string): { record: SignedRecord; site: string; key: string }
   }
 }
 
-const labelled = (texts: readonly string[]): Labelled<string>[] =>
+export const labelled = (texts: readonly string[]): Labelled<string>[] =>
   texts.flatMap(text => [read(text)].flatMap(one => (one ? [[one.site, text] as const] : [])))
 
 export async function openPrivateRegistrations(
@@ -69,10 +67,6 @@ export async function openPrivateRegistrations(
       const record = read(text)?.record
       if (record === undefined || hasEnded(record, host.date())) return false
       return (known.sequenceOf(record) ?? 0) <= record.sequence
-    },
-    released: {
-      file: 'private-services.json',
-      parse: json => (v.is(releasedList, json) ? labelled(json.records) : undefined),
     },
   })
   const texts = (): string[] => statements.labels().flatMap(label => statements.of(label))

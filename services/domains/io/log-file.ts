@@ -1,4 +1,4 @@
-// The file of a change log. It is one JSON object, as in release 0.3.0, but each line can be read by itself:
+// The file of a change log. It is one JSON object, but each line can be read by itself:
 //
 //   {"version":1,"seal":…,"domain":…,"owner":…,"lines":2,"changes":[    this many lines were written at once
 //   {"body":…,"signature":…}
@@ -44,7 +44,7 @@ const sealOf = (end: number, sum: number): string =>
   `{"version":1,"seal":"${checksumText(end)}${checksumText(sum)}",`
 const sealBytes = sealOf(0, 0).length
 
-/** Returns false for a file of release 0.4.0 or earlier, which has no seal. Fault state/broken. */
+/** Returns false without a seal, as in an archived backup of release 0.4.0 or earlier. Fault state/broken. */
 function checkSeal(bytes: Buffer): boolean {
   const seal = bytes.toString('latin1', 0, sealBytes)
   if (seal.startsWith('{"version":1,"domain":')) return false
@@ -179,7 +179,7 @@ export class LogFile {
   *#parse(bytes: Buffer, network: string, memoryBytes: number): Work<ChangeLog | undefined> {
     const isSealed = checkSeal(bytes)
     let at = bytes.indexOf('\n') + 1
-    // Release 0.3.0 wrote a single line.
+    // In a backup of release 0.3.0, the file is a single line.
     const first = at === 0 ? bytes.toString() : bytes.toString('utf8', 0, at) + closing
     const { domain, owner, lines, changes } = parseJson(head, first, 'state/broken', this.#path)
     const kept = new Map<string, SignedChange>(changes.map(signed => [idOfSigned(signed), signed]))

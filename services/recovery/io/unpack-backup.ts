@@ -96,7 +96,8 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   const manifest = await readArchive({ path: request.file, keys: request.keys }, stage)
   const { createdAt, without, lost } = manifest
   const { stateAt, lostChanges } = await catchUp(stage, createdAt, request.atPartner)
-  const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
+  const config = join(stage, 'edge.json')
+  const { settings, converted } = await readSettings({ config, mayBeOld: true, set: [] })
   const ofBackup = { ...publicEdgeAddress(settings), wasRunning: false }
   const original = await machine.admit(unpacked, ofBackup, settings, manifest)
   await using stack = new AsyncDisposableStack()
@@ -114,7 +115,7 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   const date = Math.max(Date.parse(createdAt) || 0, stateAt ? Date.parse(stateAt) : 0)
   const { ahead, silent } = await findNewerStates(wire, others, stage, date)
   const paths = await placeNamedFiles(settings, manifest, stage, request.data)
-  const placed = withSettings(await readTextFile(join(stage, 'edge.json')), paths)
+  const placed = withSettings(converted?.text ?? (await readTextFile(config)), paths)
   const { text, changes, privateNetwork } = await machine.readdress(unpacked, placed, settings)
   await rm(join(unpacked, 'edge.json'), { force: true })
   await writeRestoreMark(unpacked, original)

@@ -1,0 +1,59 @@
+// Writes down the defaults that an edge has had because of the release that set it up. They get a file in the data
+// folder, because the service often cannot write its settings file, or a tool such as Ansible replaces that.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { isFault } from '../base/fault.ts'
+import { writeWhole } from '../base/io/file.ts'
+import { measureMachine } from '../base/io/measure-machine.ts'
+import { checkMirrored, mirrorOf } from '../base/io/state-file.ts'
+import { type Settings, settingDefinitions } from '../config/all-settings.ts'
+import { keptDefaultsFile } from '../config/io/kept-defaults.ts'
+import { privateDefaults } from '../config/private-defaults.ts'
+import type { Migration, OldFolder } from './migration.ts'
+
+/** Releases 0.6.0 to 0.9.0 wrote it. */
+const noteFile = 'earlier-release.json'
+const noteSchema = v.object({
+  /** The format in which the first of them found the folder; 0 for a new one. */
+  format: v.number(),
+  /** Whether 0.8.0 or 0.9.0 created the folder. */
+  isNew: v.optional(v.boolean()),
+})
+type Origin = v.InferOutput<typeof noteSchema>
+
+export const keepDefaults: Migration = async old => {
+  const { folder, format, damage } = old
+  const file = join(folder, keptDefaultsFile)
+  const note = await checkMirrored(join(folder, noteFile), json =>
+    v.is(noteSchema, json) ? json : undefined,
+  )
+  const origin = note === undefined || isFault(note) ? format && { format } : note.state
+  // Even an empty file is written, so that a repetition does not take the missing note for release 0.5.0.
+  if (origin && !existsSync(file))
+    await writeWhole(file, `${JSON.stringify(await defaultsOf(origin, old), null, 2)}\n`)
+  for (const name of [noteFile, mirrorOf(noteFile)]) damage.remove(name)
+  damage.resolve(noteFile)
+}
+
+async function defaultsOf(
+  { format, isNew }: Origin,
+  { folder, settings }: OldFolder,
+): Promise<Partial<Settings>> {
+  const kept: { -readonly [K in keyof Settings]?: Settings[K] } = {}
+  // Up to 0.5.0, an origin got no request that a visitor had not made.
+  if (format > 0) kept['origin.defaultCheck'] = 'off'
+  // In 0.5.0, a lower limit of stores did not apply to databases.
+  if (format === 2)
+    kept['functions.databaseBytesMax'] = Math.max(
+      settingDefinitions['functions.databaseBytesMax'].default,
+      settings['functions.storeBytesMax'],
+    )
+  if (isNew) return kept
+  // Up to 0.7.0, these did not shrink with the machine. Lower ones would drop restore points and the copies of partners.
+  const today = privateDefaults(await measureMachine(folder))
+  for (const name of ['store.bytesMax', 'functions.diskBytesMax', 'functions.storeBytesMax'] as const)
+    if (today[name]! < settingDefinitions[name].default) kept[name] = settingDefinitions[name].default
+  return kept
+}
