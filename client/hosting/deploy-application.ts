@@ -62,7 +62,7 @@ import {
   withRunningFirst,
 } from './choose-machines.ts'
 import { findImageSecrets } from './image-secrets.ts'
-import { keepVolumeKeys, saveVolumeKey, sealKey } from './machine-keys.ts'
+import { sealKey } from './machine-keys.ts'
 import { limitNotes, type Terms, termsOf, withTerms } from './machine-terms.ts'
 import { findFolderVolumes } from './mounted-folders.ts'
 import { packServices, unpackedService } from './pack-services.ts'
@@ -180,8 +180,6 @@ class Deployment {
     this.#remarkOn(described, services, chosen, sites)
     const application = await this.#seal(folder, { described, services, owner }, chosen)
     await this.#publish(folder, application, sites)
-    // Published keys may still open archives, and a new one must not replace them.
-    if (application.version === 2 && !application.volumeKeys) await saveVolumeKey(`${name}.${network.suffix}`)
     const start = { startMs: startMsOf(services), isFirst: this.#before === undefined }
     const running = await awaitApplication(request, name, start)
     const [front, ...others] = services.filter(({ isEntrance }) => isEntrance)
@@ -333,10 +331,7 @@ class Deployment {
       machines,
       ...(isInCluster && { volumeEngine: 'kubernetes' as const }),
       serviceKeys: sealKey(key, machines, sealingPurpose(name)),
-      ...(hasVolumes && {
-        ...(before?.volumeKeys && { volumeKeys: keepVolumeKeys(name, machines, before.volumeKeys) }),
-        volumeEpoch: volumeEpochAfter(continued, dropSilentMachines),
-      }),
+      ...(hasVolumes && { volumeEpoch: volumeEpochAfter(continued, dropSilentMachines) }),
     }
   }
 

@@ -7,13 +7,13 @@ import { pathBitsMax } from '../pgrid/path.ts'
 import { violationOf } from '../records/key-spaces.ts'
 import type { SignedRecord } from '../records/record.ts'
 import {
-  decodeEarlierOffer,
   decodeOffer,
-  earlierKey,
-  encodeEarlierOffer,
+  decodeOfferSummary,
   encodeOffer,
+  encodeOfferSummary,
   leastLevels,
   offerKey,
+  summaryKey,
 } from './offer.ts'
 import { rangesFrom } from './z-order.ts'
 
@@ -27,8 +27,8 @@ test('an offer has one encoding, and others are malformed', () => {
   assert.deepEqual(decodeOffer(encodeOffer(offer), key), offer)
   // As commit 0013560 stored it.
   const text = '{"processors":1.5,"memoryBytes":1073741824,"cpuHourInxt":0.05,"gbMonthInxt":0}'
-  assert.deepEqual(decodeEarlierOffer(Uint8Array.from([1, ...utf8(text)])), earlier)
-  assert.deepEqual(encodeEarlierOffer(offer), Uint8Array.from([1, ...utf8(text)]))
+  assert.deepEqual(decodeOfferSummary(Uint8Array.from([1, ...utf8(text)])), earlier)
+  assert.deepEqual(encodeOfferSummary(offer), Uint8Array.from([1, ...utf8(text)]))
   const texts = [
     '',
     '{}',
@@ -39,7 +39,7 @@ test('an offer has one encoding, and others are malformed', () => {
   ]
   const malformed = (error: unknown): boolean => isFault(error, 'bytes/malformed')
   for (const one of texts) {
-    assert.throws(() => decodeEarlierOffer(Uint8Array.from([1, ...utf8(one)])), malformed, one)
+    assert.throws(() => decodeOfferSummary(Uint8Array.from([1, ...utf8(one)])), malformed, one)
     assert.throws(() => decodeOffer(Uint8Array.from([2, ...utf8(one)]), key), malformed, one)
   }
   assert.throws(() => decodeOffer(new Uint8Array(0), key), malformed)
@@ -48,7 +48,7 @@ test('an offer has one encoding, and others are malformed', () => {
 test('a machine offers itself only, at the place of its size', () => {
   const keys = [
     [offerKey(offer, own), encodeOffer(offer)],
-    [earlierKey(own), encodeEarlierOffer(offer)],
+    [summaryKey(own), encodeOfferSummary(offer)],
   ] as const
   for (const [key, value] of keys) {
     const record = { key, value, publisher: own } as SignedRecord

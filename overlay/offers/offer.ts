@@ -28,7 +28,7 @@ const machineOffer = v.object({
   cpuHourInxt: amount,
   gbMonthInxt: amount,
 })
-export type MachineOffer = Infer<typeof machineOffer>
+type MachineOffer = Infer<typeof machineOffer>
 
 const wholeOffer = v.object({
   ...machineOffer.entries,
@@ -50,7 +50,7 @@ export interface Needs {
   readonly priceMaxInxt?: number | undefined
 }
 
-const earlierValue = new JsonValue(1, 'the offer of a machine', machineOffer)
+const summaryValue = new JsonValue(1, 'the offer of a machine', machineOffer)
 const offerValue = new JsonValue(2, 'the offer of a machine', wholeOffer)
 const keyPattern = new RegExp(`^offer/in/([a-z]{2})/([${letters}]{4})/[${letters}]{16}$`)
 const hoursPerMonth = 730
@@ -58,10 +58,10 @@ const hoursPerMonth = 730
 export const offerPrefix = 'offer/in/'
 /** `offer/price/<peer>` holds the price list of an edge, as the text of its setting `payments.prices`. */
 export const pricePrefix = 'offer/price/'
-export const earlierPrefix = 'offer/machine/'
+export const summaryPrefix = 'offer/machine/'
 
-export function earlierKey(peer: PeerId): string {
-  return earlierPrefix + peer
+export function summaryKey(peer: PeerId): string {
+  return summaryPrefix + peer
 }
 
 /** The prefix of the keys of all offers in a country; `country` is empty for machines that state none. */
@@ -113,8 +113,8 @@ export function encodeOffer(offer: Offer): Uint8Array {
   return offerValue.encode(offer)
 }
 
-export function encodeEarlierOffer(offer: MachineOffer): Uint8Array {
-  return earlierValue.encode(offer)
+export function encodeOfferSummary(offer: MachineOffer): Uint8Array {
+  return summaryValue.encode(offer)
 }
 
 /** Throws `bytes/malformed`, also for an offer under another key than `offerKey`. */
@@ -127,13 +127,13 @@ export function decodeOffer(bytes: Uint8Array, key: string): Offer {
 }
 
 /** Throws `bytes/malformed`. */
-export function decodeEarlierOffer(bytes: Uint8Array): MachineOffer {
-  return earlierValue.decode(bytes)
+export function decodeOfferSummary(bytes: Uint8Array): MachineOffer {
+  return summaryValue.decode(bytes)
 }
 
 /** Whether the key is one of this publisher. */
 export function isKeyOf(key: string, publisher: PeerId): boolean {
-  return key.startsWith(earlierPrefix)
-    ? key === earlierKey(publisher)
+  return key.startsWith(summaryPrefix)
+    ? key === summaryKey(publisher)
     : key.endsWith(`/${shortId(publisher)}`)
 }

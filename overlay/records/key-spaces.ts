@@ -12,12 +12,12 @@ import { Fault } from '../../base/fault.ts'
 import { dayMs } from '../../base/time-units.ts'
 import { decodeMeasurement, measurementPrefix } from '../offers/measurement.ts'
 import {
-  decodeEarlierOffer,
   decodeOffer,
-  earlierPrefix,
+  decodeOfferSummary,
   isKeyOf,
   offerPrefix,
   pricePrefix,
+  summaryPrefix,
 } from '../offers/offer.ts'
 import { publicKeyOf } from '../peer-id.ts'
 import {
@@ -123,8 +123,8 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
       if (key.startsWith(pricePrefix)) return key === pricePrefix + publisher ? undefined : 'not-its-own'
       if (key.startsWith(measurementPrefix)) decodeMeasurement(value)
       if (key.startsWith(offerPrefix)) decodeOffer(value, key)
-      if (key.startsWith(earlierPrefix)) decodeEarlierOffer(value)
-      const isOffer = key.startsWith(offerPrefix) || key.startsWith(earlierPrefix)
+      if (key.startsWith(summaryPrefix)) decodeOfferSummary(value)
+      const isOffer = key.startsWith(offerPrefix) || key.startsWith(summaryPrefix)
       return isOffer && !isKeyOf(key, publisher) ? 'not-its-own' : undefined
     },
   },

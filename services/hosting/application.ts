@@ -235,10 +235,6 @@ export function volumesOf({
   return [...new Set(services.flatMap(({ volumes = [] }) => volumes.map(({ name }) => name)))]
 }
 
-export function volumePurpose(name: string): string {
-  return `volumes of ${name}`
-}
-
 /** A limit is undefined if the service has none of its own. */
 export function limitsOf(
   service: Pick<Service, Resource | 'unlimited'>,

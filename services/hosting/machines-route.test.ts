@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { callRoute } from '../../edge/testing-routes.ts'
-import {
-  earlierKey,
-  encodeEarlierOffer,
-  encodeOffer,
-  type Offer,
-  offerKey,
-} from '../../overlay/offers/offer.ts'
+import { encodeOffer, type Offer, offerKey } from '../../overlay/offers/offer.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Host } from '../host.ts'
 import type { MachinesResponse } from './api.ts'
@@ -32,11 +26,10 @@ const records = [
   record('small', offerKey(small, 'small'), encodeOffer(small), 2),
   // Stale offer of an earlier process: the machine has less room now.
   record('small', offerKey(offer, 'small'), encodeOffer(offer)),
-  record('small', earlierKey('small'), encodeEarlierOffer(small)),
-  record('old', earlierKey('old'), encodeEarlierOffer(offer)),
+  record('far', offerKey(offer, 'far'), encodeOffer(offer)),
   record('left', offerKey(offer, 'left'), encodeOffer(offer)),
 ]
-const rtts: Readonly<Record<string, number>> = { near: 1, small: 2, old: 3 }
+const rtts: Readonly<Record<string, number>> = { near: 1, small: 2, far: 3 }
 
 function setUp() {
   const asked: string[] = []
@@ -47,7 +40,7 @@ function setUp() {
   const peers = {
     live: () => Object.keys(rtts).map(peer => ({ peer, address: peer })),
     rttMs: (peer: string) => rtts[peer],
-    records: { between, range: (prefix: string) => between(prefix, prefix) },
+    records: { between },
     countryOf: (peer: string) => ({ near: 'DE', small: 'AT' })[peer],
     scoreOf: () => 0.8,
   }
@@ -59,20 +52,20 @@ function setUp() {
   return { ask, asked }
 }
 
-test('machines of all versions are found, and others say what they have', async () => {
+test('machines that fit are found, and others say what they have', async () => {
   const { ask, asked } = setUp()
   const found = await ask('cpu=1&memory=1000000')
   assert.deepEqual(
     found.map(({ peer, cpu }) => [peer, cpu]),
     [
       ['near', 2],
-      ['old', 2],
+      ['far', 2],
       ['small', 0.1],
     ],
   )
   assert.deepEqual(
     [found[0]!.measured?.peers, found[0]!.reputation, found[1]!.architecture],
-    [8, 0.8, undefined],
+    [8, 0.8, 'amd64'],
   )
   assert.ok(asked[0]!.startsWith('offer/in/de/'), 'the country of the nearest machine is read first')
   const requests = asked.length
@@ -80,7 +73,7 @@ test('machines of all versions are found, and others say what they have', async 
   assert.equal(asked.length, requests, 'an answer is used for a second')
 })
 
-test('a question without needs lists all, as earlier releases ask', async () => {
+test('a question without needs lists all', async () => {
   const { ask } = setUp()
   assert.equal((await ask('')).length, 3)
   await assert.rejects(ask('cpu=-1'), { code: 'input/invalid' })

@@ -2,14 +2,13 @@
 
 import { LRUCache } from 'lru-cache'
 import type { QueryOf } from '../../base/api/route.ts'
-import { Fault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
+import { Fault, unknownNameMeaning } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { type FoundOffer, searchOffers } from '../../overlay/offers/find-machines.ts'
 import type { MeasuredMachine } from '../../overlay/offers/measured-machine.ts'
-import { decodeEarlierOffer, earlierPrefix, type MachineOffer } from '../../overlay/offers/offer.ts'
 import type { Host, Peer, Peers } from '../host.ts'
 import { hostingApi } from './api.ts'
 import { byDistance, type Machine, misfit, type Needs } from './placement.ts'
@@ -36,7 +35,6 @@ export function machinesRoute(host: MachineHost, measured: Measured, engineOf?: 
   const answers = new LRUCache<string, { readonly at: number; readonly machines: Promise<Machine[]> }>({
     max: answersMax,
   })
-  const readEarlier = createEarlierOffers(host.peers, host.clock.now)
   return serve(hostingApi.machines, async ({ query, client }) => {
     const now = host.clock.now()
     const key = JSON.stringify(query)
@@ -44,7 +42,7 @@ export function machinesRoute(host: MachineHost, measured: Measured, engineOf?: 
     if (answer === undefined || now > answer.at + answerMs) {
       if (!limiter.take(networkOf(client, 32), now))
         throw new Fault('net/limited', 'this client asked for machines too often')
-      answer = { at: now, machines: findMachines(host, measured, readEarlier, questionOf(query)) }
+      answer = { at: now, machines: findMachines(host, measured, questionOf(query)) }
       answers.set(key, answer)
     }
     const machines = await answer.machines
@@ -76,25 +74,23 @@ function questionOf(query: QueryOf<typeof hostingApi.machines>): Question {
 async function findMachines(
   host: MachineHost,
   measuredOf: Measured,
-  readEarlier: () => Promise<ReadonlyMap<string, MachineOffer>>,
   { needs, near, limit }: Question,
 ): Promise<Machine[]> {
   const { peers } = host
   const rttOf = distanceFrom(host, near)
   // Omits edges whose ports are closed, or that others exclude.
   const edges = new Map(peers.live().map(edge => [edge.peer, edge]))
-  const machineOf = (peer: string, offer: MachineOffer | FoundOffer): Machine | undefined => {
+  const machineOf = (offer: FoundOffer): Machine | undefined => {
+    const { peer, processors: cpu, memoryBytes, cpuHourInxt, gbMonthInxt } = offer
+    const { diskBytes, bytesPerS, architecture } = offer
     const edge = edges.get(peer)
     if (edge === undefined) return undefined
-    const { processors: cpu, memoryBytes, cpuHourInxt, gbMonthInxt } = offer
     const common = { peer, edge: edge.address, cpu, memoryBytes, cpuHourInxt, gbMonthInxt }
     const seen = {
       country: peers.countryOf(peer) ?? null,
       rttMs: rttOf(peer),
       reputation: peers.scoreOf(peer),
     }
-    if (!('architecture' in offer)) return { ...common, ...seen }
-    const { diskBytes, bytesPerS, architecture } = offer
     return { ...common, ...seen, diskBytes, bytesPerS, architecture }
   }
   const fits = (machine: Machine | undefined): boolean =>
@@ -106,11 +102,9 @@ async function findMachines(
     needs,
     countries: countries.length > 0 ? countries : isAsked ? nearest() : [],
     wanted: limit,
-    fits: offer => fits(machineOf(offer.peer, offer)),
+    fits: offer => fits(machineOf(offer)),
   })
-  const offers = new Map<string, MachineOffer | FoundOffer>(await readEarlier())
-  for (const offer of found) offers.set(offer.peer, offer)
-  const machines = [...offers].flatMap(([peer, offer]) => machineOf(peer, offer) ?? []).sort(byDistance)
+  const machines = found.flatMap(offer => machineOf(offer) ?? []).sort(byDistance)
   const fitting = machines.filter(fits).slice(0, limit)
   const others = machines.filter(machine => !fits(machine)).slice(0, limit)
   const withMeasured = async (machine: Machine, place: number): Promise<Machine> => {
@@ -147,33 +141,5 @@ function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer
   return peer => {
     const times = edges.flatMap(edge => peers.rttBetweenMs(edge.peer, peer) ?? [])
     return times.length === 0 ? null : Math.min(...times)
-  }
-}
-
-/** Limit on the offers under fixed keys. Their order is useless, so they are read in bulk. */
-const earlierMax = 1000
-const earlierPerS = 100
-
-/** Returns the offers by peer. They are read again after a time in proportion to their number. */
-function createEarlierOffers(peers: Peers, now: () => number) {
-  let offers = Promise.resolve<ReadonlyMap<string, MachineOffer>>(new Map())
-  let nextAt = Number.NEGATIVE_INFINITY
-  const read = async (): Promise<ReadonlyMap<string, MachineOffer>> => {
-    const records = await peers.records.range(earlierPrefix, earlierMax).finally(() => (nextAt = now()))
-    nextAt = now() + Math.max(answerMs, (1000 * records.length) / earlierPerS)
-    return new Map(
-      records.flatMap(({ publisher, value }) => {
-        try {
-          return [[publisher, decodeEarlierOffer(value)] as const]
-        } catch (error) {
-          return withoutFault(error) ?? []
-        }
-      }),
-    )
-  }
-  return (): typeof offers => {
-    if (now() < nextAt) return offers
-    nextAt = Number.POSITIVE_INFINITY
-    return (offers = read())
   }
 }

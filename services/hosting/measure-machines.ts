@@ -19,7 +19,7 @@ import {
   measuringOrder,
   summaryOf,
 } from '../../overlay/offers/measurement.ts'
-import { decodeEarlierOffer, earlierKey } from '../../overlay/offers/offer.ts'
+import { decodeOfferSummary, summaryKey } from '../../overlay/offers/offer.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
 
@@ -51,8 +51,8 @@ export function startMeasuring(host: Host): (machine: PeerId) => Promise<Measure
   const watched = new Map<PeerId, Watched>()
   const stopped = new AbortController()
   const isOffered = async (peer: PeerId): Promise<boolean> => {
-    const [offer] = await records.get(earlierKey(peer))
-    return offer !== undefined && decodeEarlierOffer(offer.value).memoryBytes > 0
+    const [offer] = await records.get(summaryKey(peer))
+    return offer !== undefined && decodeOfferSummary(offer.value).memoryBytes > 0
   }
   const measure = async (edge: Peer): Promise<void> => {
     const cid = parseCid(warmupCid)

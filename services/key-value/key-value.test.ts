@@ -123,14 +123,12 @@ test('values that were handed over reach the buyer, also at a replica that misse
   assert.equal(await get(edges[0]!), 'customer')
 })
 
-test('values of an earlier release stay with their owner, and its edges can still ask for them', async () => {
+test('values that were stored without a tenure stay with their owner', async () => {
   const [network] = await setUp()
   await (await network.disk(1)).put('shop', 'key', { ...plain, value: utf8('old'), version: 1 })
   const [first, second] = [await network.open(1), await network.open(2)]
   await network.pass(12_000)
   assert.deepEqual([await get(first), await get(second)], ['old', 'old'])
-  const { value } = await network.ask(TestNetwork.peerOf(2), { kind: 'get', site: 'shop', key: 'key' })
-  assert.equal(fromUtf8(value!.value!), 'old')
   await network.stop(1)
   network.owners.set('shop', bob)
   assert.equal(await get(await network.open(1)), undefined)

@@ -128,10 +128,7 @@ export async function replicateValues(
       if (!hasMoved(local.site)) return values.answer(local)
       // A new replica that copies the earlier keys finds none, and so stops asking.
       if (question.kind === 'list') return { keys: [] }
-      throw new Fault(
-        'net/unreachable',
-        `the keys of ${question.site} have a leader now: upgrade the requesting edge`,
-      )
+      throw new Fault('net/unreachable', `the keys of ${question.site} are in a store with a leader`)
     },
   )
   tenures.adopt(() =>
@@ -178,7 +175,7 @@ function toShared({ tenures }: Host, question: Question): Question {
 /** Edges learn of a sale at different times. Meanwhile they exchange no values of that site. */
 function toLocal({ tenures }: Host, question: Question): Question {
   const label = labelOfSpace(question.site)
-  if (question.owner !== undefined && question.owner !== tenures.ownerOf(label)) throw otherOwner(label)
+  if (question.owner !== tenures.ownerOf(label)) throw otherOwner(label)
   return { ...question, site: inTenure(tenures.keyOf(label), question.site) }
 }
 

@@ -77,7 +77,6 @@ export const siteDataOperations = {
       withAccess({ site, ...request }, async access => {
         const values = new SiteValues(access)
         const stored = shown === undefined ? undefined : await values.get(key)
-        // A leader of an earlier release ignores the digest.
         if (stored)
           requireShown(
             shown,

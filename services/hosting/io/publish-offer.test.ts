@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { earlierKey, offerKey } from '../../../overlay/offers/offer.ts'
+import { offerKey, summaryKey } from '../../../overlay/offers/offer.ts'
 import type { Records } from '../../../overlay/records/records.ts'
 import { createOfferPublication, removeOffer } from './publish-offer.ts'
 
@@ -32,9 +32,9 @@ const peers = { records, self: 'self' }
 test('other edges see the newest offer only, also after the process was killed', async () => {
   const first = createOfferPublication(peers, folder)
   await Promise.all([first(offer), first(busy)])
-  assert.deepEqual(published, new Set([offerKey(busy, 'self'), earlierKey('self')]))
+  assert.deepEqual(published, new Set([offerKey(busy, 'self'), summaryKey('self')]))
   await createOfferPublication(peers, folder)(offer)
-  assert.deepEqual(published, new Set([earlierKey('self'), offerKey(offer, 'self')]))
+  assert.deepEqual(published, new Set([summaryKey('self'), offerKey(offer, 'self')]))
   await createOfferPublication(peers, folder)(undefined)
   assert.deepEqual(published, new Set())
 })

@@ -12,11 +12,11 @@ import { mirrorOf } from '../../../base/io/state-file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import {
-  earlierKey,
-  encodeEarlierOffer,
   encodeOffer,
+  encodeOfferSummary,
   type Offer,
   offerKey,
+  summaryKey,
 } from '../../../overlay/offers/offer.ts'
 import { type PriceName, parsePrices } from '../../../registry-contract/payments/prices.ts'
 import type { Peers } from '../../host.ts'
@@ -40,17 +40,21 @@ export function createOfferPublication(
     await records.publish(key, value, ttlMs)
     await records.withdraw(key)
   }
+  const begin = async (offer: Offer): Promise<void> => {
+    await mkdir(folder, { recursive: true })
+    await writeWhole(file, `${JSON.stringify({ version: 1, offer })}\n`)
+    await records.publish(offerKey(offer, peer), encodeOffer(offer), ttlMs)
+    await records.publish(summaryKey(peer), encodeOfferSummary(offer), ttlMs)
+  }
   const replace = async (before: Offer | undefined, next: Offer | undefined): Promise<void> => {
     const keys = [before, next].map(offer => offer && offerKey(offer, peer))
-    if (before !== undefined && keys[0] !== keys[1]) await end(keys[0]!, encodeOffer(before))
-    if (next === undefined) {
-      await end(earlierKey(peer), encodeEarlierOffer(nothing))
-      return rm(file, { force: true })
+    try {
+      // The new offer comes first, so that no search misses the machine.
+      await (next === undefined ? end(summaryKey(peer), encodeOfferSummary(nothing)) : begin(next))
+    } finally {
+      if (before !== undefined && keys[0] !== keys[1]) await end(keys[0]!, encodeOffer(before))
     }
-    await mkdir(folder, { recursive: true })
-    await writeWhole(file, `${JSON.stringify({ version: 1, offer: next })}\n`)
-    await records.publish(keys[1]!, encodeOffer(next), ttlMs)
-    await records.publish(earlierKey(peer), encodeEarlierOffer(next), ttlMs)
+    if (next === undefined) await rm(file, { force: true })
   }
   return next => {
     const before = last
