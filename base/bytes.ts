@@ -1,5 +1,8 @@
 // Conversions between bytes and text that every folder needs.
 
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
+import prettyBytes from 'pretty-bytes'
+
 export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex')
 }
@@ -41,30 +44,25 @@ export function fromUtf8(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Text of a file that a person wrote: UTF-8, or UTF-16 with a byte-order mark, as Windows programs save it. */
-export function fileText(bytes: Uint8Array): string {
-  return new TextDecoder(fileEncoding(bytes)).decode(bytes)
+/** Decodes a file that a person wrote: UTF-8, or what its byte-order mark names. Invalid bytes become U+FFFD. */
+export const fileText = (bytes: Uint8Array): string => fileDecoder(bytes).decode(bytes)
+
+/** Like `fileText`, but returns undefined if any byte is invalid. */
+export function validFileText(bytes: Uint8Array): string | undefined {
+  try {
+    return fileDecoder(bytes, { fatal: true }).decode(bytes)
+  } catch {
+    return undefined
+  }
 }
 
-/** Converts UTF-16 with a byte-order mark, and returns any other bytes themselves. */
-export function asUtf8(bytes: Uint8Array): Uint8Array {
-  return fileEncoding(bytes) === 'utf-8' ? bytes : utf8(fileText(bytes))
-}
-
-/** Returns the encoding of a file that begins with these bytes. */
-export function fileEncoding([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+/**
+ * Returns the WHATWG decoder for a file that begins with `start`. The library's `legacyHookDecode` can neither refuse
+ * nor stream, and would add 29 kB to every command.
+ */
+export function fileDecoder(start: Uint8Array, options?: { fatal: boolean }) {
+  return new TextDecoder(getBOMEncoding(start) ?? 'utf-8', options)
 }
 
 /** `1536` → `1.5 KiB`, for display. */
-export function sizeText(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
-  let value = bytes
-  let unit = 0
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024
-    unit++
-  }
-  return unit === 0 ? `${bytes} B` : `${value < 10 ? value.toFixed(1) : Math.round(value)} ${units[unit]}`
-}
+export const sizeText = (bytes: number): string => prettyBytes(bytes, { binary: true })

@@ -1,8 +1,6 @@
 // Prompts for passphrases and keys on the terminal, without echo.
 // Prompts go to standard error, so that standard output stays one JSON object with `--json`.
 
-import { createInterface } from 'node:readline'
-import { Writable } from 'node:stream'
 import { Fault } from '../base/fault.ts'
 import { passphraseVariable } from '../base/io/environment-variables.ts'
 import { configuredPassphrase, type PassphraseSource } from '../base/io/passphrase.ts'
@@ -46,18 +44,11 @@ async function prompt(question: string, instead = otherSources): Promise<string>
     throw new Fault('wallet/locked', what, { hint: instead })
   }
   using _ = pauseStatusLine()
-  const noEcho = new Writable({ write: (_chunk, _encoding, done) => done() })
-  const input = createInterface({ input: process.stdin, output: noEcho, terminal: true })
-  process.stderr.write(question)
-  try {
-    return await new Promise((resolve, reject) => {
-      const cancel = (): void => reject(new Fault('wallet/locked', 'No passphrase was typed.'))
-      input.once('SIGINT', cancel)
-      input.once('close', cancel)
-      input.question('', resolve)
-    })
-  } finally {
-    input.close()
-    process.stderr.write('\n')
-  }
+  const { default: password } = await import('@inquirer/password')
+  return await password({ message: question.trim(), toggleMask: false }, { output: process.stderr }).catch(
+    error => {
+      // Ctrl-C or Ctrl-D.
+      throw error.name === 'ExitPromptError' ? new Fault('wallet/locked', 'No passphrase was typed.') : error
+    },
+  )
 }

@@ -1,5 +1,8 @@
 // The last line of a terminal, which shows a spinner and what is running. A process has one, because its standard
 // output and standard error share the screen.
+//
+// The libraries are not safe here: ora loops for ever on a terminal that reports no width, as `script` does, and
+// yocto-spinner either exits on Ctrl-C before a command has cleaned up, or leaves the cursor hidden.
 
 import { styleText } from 'node:util'
 

@@ -21,9 +21,9 @@ test('table columns line up with and without colours', () => {
 test('durations have one unit', () => {
   assert.equal(durationText(999), '999 ms')
   assert.equal(durationText(12_340), '12.3 s')
-  assert.equal(durationText(739_500), '12 min')
-  assert.equal(durationText(26 * 3_600_000), '26 h')
-  assert.equal(durationText(200 * 3_600_000), '8 days')
+  assert.equal(durationText(739_500), '12 minutes 19 seconds')
+  assert.equal(durationText(26 * 3_600_000), '1 day 2 hours')
+  assert.equal(durationText(200 * 3_600_000), '8 days 8 hours')
 })
 
 test('a Fault has three lines; any other error is reported as a bug', () => {

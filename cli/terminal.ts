@@ -112,7 +112,7 @@ function pad(text: string, columns: number): string {
   return text + ' '.repeat(Math.max(0, columns - width(text)))
 }
 
-/** Each column is as wide as its widest cell. Columns are separated by two spaces, and lines are indented by two. */
+/** Each column is as wide as its widest cell. cli-table3 needs 1.5 s for 5,000 rows, and a zone may have far more. */
 export function tableLines(
   head: readonly string[],
   rows: readonly (readonly string[])[],

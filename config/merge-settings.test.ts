@@ -95,7 +95,7 @@ describe('settings', () => {
     await writeFile(path, '{ "dns": ')
     await assert.rejects(read(), (e: unknown) => isFault(e, 'config/invalid') && e.message.includes(path))
     await writeFile(path, ' '.repeat(1024 * 1024 + 1))
-    await assert.rejects(read(), { code: 'config/unreadable', message: /limit of 1.0 MiB/ })
+    await assert.rejects(read(), { code: 'config/unreadable', message: /limit of 1 MiB/ })
     await writeFile(path, '{"dns":{"port":53}}')
     assert.equal((await read()).settings['dns.port'], 53)
     await writeFile(

@@ -2,9 +2,9 @@
 // the layer that caused it, so that a file is corrected in one round.
 
 import { Fault } from '../base/fault.ts'
+import { parseQuantity, rangeText, suffixesOf } from '../base/text/units.ts'
 import { type SettingName, type Settings, settingDefinitions } from './all-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
-import { parseQuantity, rangeText, suffixesOf } from './units.ts'
 
 export interface Layer {
   /** Name of the layer in error messages, such as `edge.json` or `--set`. */

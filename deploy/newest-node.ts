@@ -1,5 +1,7 @@
 // Finds the newest Node.js that the packages of a release could contain.
 
+import compareVersions from 'semver/functions/compare.js'
+
 /** Returns all versions of an npm package. */
 export type ListVersions = (name: string) => readonly string[]
 
@@ -29,8 +31,4 @@ export function outdatedNode(
     `The packages would contain Node.js ${oldest}, but ${newest} is available and may have security fixes.\n` +
     `Set ${names.join(', ')} to ${newest} in package.json, and run \`npm run lock\` and \`npm ci\`.`
   )
-}
-
-function compareVersions(one: string, other: string): number {
-  return one.localeCompare(other, 'en', { numeric: true })
 }

@@ -53,9 +53,6 @@ for (const [kind, create] of [
       const { code, stderr } = await commands.run(line.split(' '))
       rmSync(file)
       assert.equal(code, 1, `${line}\n${stderr}`)
-      assert.ok(
-        stderr.replace('.0 ', ' ').includes(`${file} is larger than the limit of ${limit}`),
-        `${line}\n${stderr}`,
-      )
+      assert.ok(stderr.includes(`${file} is larger than the limit of ${limit}`), `${line}\n${stderr}`)
     }
   })

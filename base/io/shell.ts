@@ -2,20 +2,14 @@
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
+import { join } from 'shlex'
 import { createKeyedMutex } from '../concurrency/keyed-mutex.ts'
 
 /** The shell exits when its input closes, and so with this process. */
 const loop = `while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done`
 
-/** Quotes arguments for a shell. */
-export function shellLine(args: readonly string[]): string {
-  return args.map(arg => `'${arg.replaceAll("'", "'\\''")}'`).join(' ')
-}
-
-/** Quotes only the arguments that need it, as a person would. */
-export function typedLine(args: readonly string[]): string {
-  return args.map(arg => (/^[\w@+./-]+$/.test(arg) ? arg : shellLine([arg]))).join(' ')
-}
+/** Quotes the arguments that need it for a shell. */
+export const typedLine = (args: readonly string[]): string => join(args)
 
 type Failure = (output: string, program: string) => Error
 
@@ -44,7 +38,7 @@ export class Shell {
       if (args.some(arg => arg.includes('\n'))) throw this.#failure('an argument has a line break', args[0]!)
       if (this.#child?.stdin.destroyed) this.#child = undefined
       this.start()
-      this.#child!.stdin.write(`${shellLine(args)}\n`)
+      this.#child!.stdin.write(`${join(args)}\n`)
       for (let text = ''; ; ) {
         const { done, value = '' } = await this.#output!.next()
         text += value

@@ -23,7 +23,7 @@ test('an error names the line and the cause, and quotes no value', () => {
 })
 
 test('a text that is in use keeps the last of two equal keys', () => {
-  assert.deepEqual(parseJsonText('\ufeff{"a": 1, /* b */ "a": 2,}', keepLastKey), { a: 2 })
+  assert.deepEqual(parseJsonText('{"a": 1, /* b */ "a": 2,}', keepLastKey), { a: 2 })
 })
 
 test('odd texts give the values of plain JSON', () => {

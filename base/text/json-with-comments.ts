@@ -22,8 +22,7 @@ export interface JsonKey {
 
 const lineBreak = /\r\n?|\n/
 
-const plainJson = (text: string): string =>
-  stripJsonComments(text.replace(/^\ufeff/, ''), { trailingCommas: true })
+const plainJson = (text: string): string => stripJsonComments(text, { trailingCommas: true })
 
 /** For a text that is in use already, or that belongs to another program. */
 export function keepLastKey(): void {}

@@ -1,7 +1,7 @@
 // `inxt service`: services that others find below a site.
 
 import type { Command } from 'commander'
-import { durationMs } from '../commands/discovery/parse-duration.ts'
+import { durationMs } from './duration-option.ts'
 import { example, onNetwork, repeatable, storing, wholeNumber, withJson } from './options.ts'
 
 const discoveries = () => import('../commands/discovery/discovery.ts')

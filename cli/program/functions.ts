@@ -1,9 +1,9 @@
 // `inxt logs`, `inxt secret`, `inxt kv`, `inxt redis` and `inxt trust`: the functions of a site, and their data.
 
 import type { Command } from 'commander'
-import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { addBucket } from './bucket.ts'
 import { addDatabases, addHome } from './databases.ts'
+import { durationMs } from './duration-option.ts'
 import {
   changeCopiesOption,
   example,

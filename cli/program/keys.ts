@@ -1,8 +1,8 @@
 // The commands for API tokens and other keys of programs.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { addDnsKeys } from './domains.ts'
+import { durationMs } from './duration-option.ts'
 import {
   collect,
   example,
@@ -25,7 +25,7 @@ const teamOption = [
 
 /** Returns ms since the epoch. A day begins at midnight in UTC. */
 export function expiryOf(text: string): number {
-  if (/^[1-9]\d{0,4}[smhd]$/.test(text)) return Date.now() + durationMs(text)
+  if (/^[\d.]+ ?[a-z]+$/.test(text)) return Date.now() + durationMs(text)
   const day = new Date(text)
   if (/^\d{4}-\d\d-\d\d$/.test(text) && day.toJSON()?.startsWith(text)) return day.getTime()
   throw new InvalidArgumentError('It must be a duration such as 12h or 90d, or a date such as 2030-12-31.')

@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import type { ListFlag } from '../../client/rules/typed-rule.ts'
-import { durationMs } from '../commands/discovery/parse-duration.ts'
+import { durationMs } from './duration-option.ts'
 import { collect, example, onChain, trustOption, wholeNumber, withWallet } from './options.ts'
 import { siteArg } from './publish.ts'
 

@@ -1,7 +1,8 @@
 // The parts of a script that save the files of nginx and restore them: after a failure, and when the edge is gone.
 
 import { dirname, join } from 'node:path'
-import { shellWord, writing } from './script.ts'
+import { quote } from 'shlex'
+import { writing } from './script.ts'
 
 interface Changes {
   readonly mainFile: string
@@ -15,13 +16,13 @@ interface Changes {
 export function undoing({ mainFile, edited, added, movesPorts }: Changes): string {
   const folder = dirname(mainFile)
   const wayBack = join(folder, 'without-inxt.sh')
-  const own = [...added, wayBack].map(shellWord).join(' ')
-  const files = [...new Set([mainFile, ...edited])].map(shellWord).join(' ')
+  const own = [...added, wayBack].map(quote).join(' ')
+  const files = [...new Set([mainFile, ...edited])].map(quote).join(' ')
   const restart = '  systemctl disable --now inxt-edge || true\n  systemctl restart nginx\n'
   // Undoing a second run would stop the edge, and leave nginx without its ports.
-  const once = `test ! -e ${shellWord(wayBack)} || { echo 'nginx was changed for an edge already.' >&2; exit 1; }\n`
+  const once = `test ! -e ${quote(wayBack)} || { echo 'nginx was changed for an edge already.' >&2; exit 1; }\n`
   return `set -e
-${movesPorts ? once : ''}backup=$(mktemp ${shellWord(folder)}/before-inxt-"$(date +%F-%H%M%S-%N)"-XXXXXX.tar)
+${movesPorts ? once : ''}backup=$(mktemp ${quote(folder)}/before-inxt-"$(date +%F-%H%M%S-%N)"-XXXXXX.tar)
 realpath -qez ${files} ${own} | tar -cPf "$backup" --null -T -
 undo() {
   rm -f ${own}
@@ -43,7 +44,7 @@ fi
 `
   return `# Gives nginx the files that it had before the edge. Deleted sites stay deleted.
 set -e
-${movesPorts ? refusal : ''}cd ${shellWord(folder)}
+${movesPorts ? refusal : ''}cd ${quote(folder)}
 existing() {
   tar -tPf "$1" --quoting-style=literal | while read -r file; do test ! -e "$file" || printf '%s\\n' "$file"; done
 }

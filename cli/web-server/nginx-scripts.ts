@@ -1,13 +1,14 @@
 // The shell scripts that put an edge behind nginx, or in front of it. The operator reads and runs them.
 
 import { dirname, join } from 'node:path'
+import { quote } from 'shlex'
 import { Fault } from '../../base/fault.ts'
 import { service } from '../../client/server/usual-paths.ts'
 import { behind, originAddress } from '../../config/web-server.ts'
 import { checkSetUp } from './check-set-up.ts'
 import { undoing } from './nginx-backup.ts'
 import type { Directive, Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
-import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'
+import { type EdgeBehind, type Script, writing } from './script.ts'
 
 const ownName = 'zz-inxt.conf'
 const isOwn = ({ file }: NginxSite | Directive): boolean => file.endsWith(`/${ownName}`)
@@ -23,8 +24,8 @@ export function behindNginx(setup: NginxSetup, edge: EdgeBehind): Script {
   const siteFile = join(setup.siteFolder, ownName)
   const foreignStream = setup.streamFiles.find(file => file !== streamFile)
   if (foreignStream !== undefined) throw unusual(`${foreignStream} has a block \`stream\` already`)
-  const include = shellWord(`include ${streamFile};`)
-  const mainFile = shellWord(setup.mainFile)
+  const include = quote(`include ${streamFile};`)
+  const mainFile = quote(setup.mainFile)
   const steps = [
     writing(siteFile, httpConfiguration(sites, edge)),
     ...(edge.tlsPort === 0
@@ -298,7 +299,7 @@ function moving(
     `s/\\blisten\\s+\\[::\\]:${port}\\b[^;]*;//g`,
     `s/\\blisten\\s+(\\*:|0\\.0\\.0\\.0:)?${port}(\\s[^;]*)?;/listen ${place}\\2;${addition}/g`,
   ])
-  const files = [...new Set(listens.map(({ file }) => file))].map(shellWord)
+  const files = [...new Set(listens.map(({ file }) => file))].map(quote)
   const words = [...edits.map(edit => `-e '/\\squic\\b/!${edit}'`), ...files]
   return [['sed -i -E --follow-symlinks', ...words].join(' \\\n  ')]
 }

@@ -1,5 +1,7 @@
 // Parts of the shell scripts that change a web server.
 
+import { quote } from 'shlex'
+
 export interface Script {
   readonly text: string
   readonly warnings: readonly string[]
@@ -14,10 +16,6 @@ export interface EdgeBehind {
   readonly hasIpv6: boolean
 }
 
-export function shellWord(text: string): string {
-  return /^[\w/.-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
-}
-
 export function writing(file: string, text: string): string {
-  return `cat >${shellWord(file)} <<'END'\n${text}\nEND`
+  return `cat >${quote(file)} <<'END'\n${text}\nEND`
 }

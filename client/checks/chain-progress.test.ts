@@ -56,7 +56,7 @@ function check({ chainId, ageS, advances, minesOnDemand }: Endpoint, statuses: E
 test('an old block of a known chain is a fault, unless the clock is wrong or the node mines on demand', async () => {
   assert.equal(
     (await check({ chainId: 8453, ageS: 180 }))!.what,
-    'the newest block at rpc.example, 100, is 3 min old',
+    'the newest block at rpc.example, 100, is 3 minutes old',
   )
   assert.equal(await check({ chainId: 8453, ageS: 50 }), undefined)
   assert.equal(await check({ chainId: 1, ageS: 100 }), undefined)

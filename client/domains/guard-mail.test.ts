@@ -90,7 +90,7 @@ test('the refusal has the commands that keep the mail', () => {
       .map(line => line.replace('inxt domain dns ', ''))
   assert.deepEqual(commands('@ MX 0 @|lists MX 5 @|mail CNAME @', `${server}|@ AAAA 2001:db8::1`), [
     'set example.com mail A 192.0.2.1',
-    "set example.com mail AAAA '2001:db8::1'",
+    'set example.com mail AAAA 2001:db8::1',
     "add example.com @ MX 0 mail.example.com --instead-of '0 example.com.'",
     "add example.com lists MX 5 mail.example.com --instead-of '5 example.com.'",
   ])

@@ -38,9 +38,9 @@ test('in a private network only the limits of the file and of the machine apply,
   assert.deepEqual(needsOf({ services }), { processors: 0, memoryBytes: 2 ** 30 + 2 ** 23 })
   assert.deepEqual(limitNotes(compose, services, [own]), [
     'web: no limit of its own for memory or CPU',
-    'db: at most 1.0 GiB of memory',
-    'all applications of a machine share 4.0 GiB of memory (hosting.memoryBytesMax)',
-    'the volumes may take 1.0 GiB together (hosting.volumeBytesMax)',
+    'db: at most 1 GiB of memory',
+    'all applications of a machine share 4 GiB of memory (hosting.memoryBytesMax)',
+    'the volumes may take 1 GiB together (hosting.volumeBytesMax)',
     'it may send and receive 100 Mbit/s (hosting.bytesPerSMax)',
   ])
 })

@@ -3,7 +3,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
-import { asUtf8, fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
@@ -26,7 +26,7 @@ export async function readProject(file: string): Promise<Project> {
     // Python's virtual environments are often a folder named `.env`.
     if (!found?.isFile()) return undefined
     const text =
-      found.size > composeBytesMax ? undefined : fromUtf8(asUtf8(readFileSync(pathBeside(file, path))))
+      found.size > composeBytesMax ? undefined : validFileText(readFileSync(pathBeside(file, path)))
     if (text !== undefined && !text.includes('\0')) return text
     throw new Fault('config/invalid', `${path} must be UTF-8 text of at most ${composeBytesMax} bytes`)
   }

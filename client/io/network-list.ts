@@ -2,6 +2,7 @@
 
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { fileText } from '../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { fromEnvironment, keyVariable, settingsFolder } from '../../base/io/environment-variables.ts'
 import { errorCodeOf, fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
@@ -199,7 +200,7 @@ async function download(url: string): Promise<string> {
     const { status, body } = await client.request(url, { bytesMax: fileLimits.text, totalMs: fetchMs })
     if (status !== 200) throw new Error(`status ${status}`)
     if (body === undefined) throw new Error('the response is too large')
-    return body.toString('utf8')
+    return fileText(body)
   } catch (cause) {
     // A host with several addresses fails with one error for each, and with an empty message.
     const { message, code } = (

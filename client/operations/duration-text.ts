@@ -1,10 +1,19 @@
-// Durations in the titles of steps and in the output of commands.
+// Durations as commands and the dashboard show them.
 
+import prettyMs from 'pretty-ms'
+
+/** `1 hour 30 minutes`, with at most `unitCount` units. */
+export const periodText = (ms: number, unitCount = 4): string =>
+  prettyMs(Math.max(0, ms), { verbose: true, hideYear: true, secondsDecimalDigits: 0, unitCount })
+
+/** `250 ms`, `12.3 s`, `2 days 3 hours`. */
 export function durationText(ms: number): string {
-  if (ms < 1000) return `${Math.round(ms)} ms`
-  if (ms < 100_000) return `${(ms / 1000).toFixed(1)} s`
-  const minutes = Math.round(ms / 60_000)
-  if (minutes < 100) return `${minutes} min`
-  const hours = Math.round(minutes / 60)
-  return hours < 100 ? `${hours} h` : `${Math.round(hours / 24)} days`
+  if (ms >= 60_000) return periodText(ms, 2)
+  return prettyMs(Math.round(ms), { keepDecimalsOnWholeSeconds: true }).replace(/m?s$/, ' $&')
+}
+
+/** `3 hours ago`. */
+export function agoText(at: number): string {
+  const ms = Date.now() - at
+  return ms < 60_000 ? 'just now' : `${periodText(ms, 1)} ago`
 }

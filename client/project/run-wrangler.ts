@@ -8,6 +8,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { promisify, stripVTControlCharacters } from 'node:util'
+import semverGte from 'semver/functions/gte.js'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
@@ -50,8 +51,7 @@ export function findWrangler(root: string): string | undefined {
   const require = createRequire(join(root, 'package.json'))
   try {
     const { version } = JSON.parse(readFileSync(require.resolve(`${packageName}/package.json`), 'utf8'))
-    const [major = 0, minor = 0] = `${version}`.split('.').map(Number)
-    return major > 3 || (major === 3 && minor >= 114) ? require.resolve(packageName) : undefined
+    return semverGte(version, '3.114.0') ? require.resolve(packageName) : undefined
   } catch {
     return undefined
   }

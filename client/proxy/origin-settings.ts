@@ -1,6 +1,7 @@
 // Reads and changes the origin settings of a published site, without its folder.
 
 import type { CID } from 'multiformats/cid'
+import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -72,7 +73,7 @@ export class RuleFiles {
     const node = decodeNode(cid, await get(cid))
     for (const name of ruleFiles) {
       const bytes = await readSiteFile(get, cid, name, fileBytesMax)
-      if (bytes !== undefined) files.set(name, Buffer.from(bytes).toString())
+      if (bytes !== undefined) files.set(name, fileText(bytes))
     }
     return new RuleFiles(
       files,

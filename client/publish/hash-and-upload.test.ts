@@ -29,6 +29,6 @@ test('a site goes to the edges that accept its size and number of files, before 
   const tooLarge = (text: RegExp) => (error: unknown) =>
     isFault(error, 'bytes/too-large') && text.test(error.message)
   assert.throws(() => accepting(all.slice(0, 2), 101, 50), tooLarge(/101 files.*at most 100/))
-  assert.throws(() => accepting(all.slice(0, 1), 10, 2000), tooLarge(/2.0 KiB.*at most 100 B/))
+  assert.throws(() => accepting(all.slice(0, 1), 10, 2000), tooLarge(/1\.95 KiB.*at most 100 B/))
   assert.throws(() => accepting(all.slice(0, 2), 50, 500), tooLarge(/50 files.*at most 20/))
 })

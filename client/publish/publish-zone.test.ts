@@ -23,7 +23,7 @@ describe('a zone that edges would refuse is not published', () => {
       'too large',
       soa + '; room\n'.repeat(700_000),
       'bytes/too-large',
-      /4\.\d MiB of records.*edges accept 4\.0 MiB/,
+      /4\.\d+ MiB of records.*edges accept 4 MiB/,
     ],
     ['not a zone', '<html>', 'publish/refused', /\(broken\): a published zone must begin/],
     [

@@ -2,7 +2,7 @@
 
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -26,7 +26,7 @@ const sealedOptions = v.object({
 /** Faults: content/*, bytes/too-large. */
 export async function readAccess(get: GetBlock, root: CID): Promise<VersionAccess> {
   const options = await readSiteFile(get, root, optionsFile, fileLimits.text)
-  const sealed = options && sealedPartOf(fromUtf8(options) ?? '')
+  const sealed = options && sealedPartOf(validFileText(options) ?? '')
   const guards = new Set(
     sealed?.entries.filter(path => middlewareName.test(path)).map(path => path.replace(/\.\w+$/, '')),
   )

@@ -3,6 +3,7 @@
 import { counted, listed } from '../../base/text/counted.ts'
 import type { RuleConditions, SiteRule } from '../../edge/rules/site-rule.ts'
 import { conditionNames, conditionTraits, ruleLimits } from '../../edge/rules/site-rule.ts'
+import { periodText } from '../operations/duration-text.ts'
 
 export interface RuleTexts {
   /** What the rule does, such as "block". */
@@ -39,11 +40,11 @@ function effectOf(rule: SiteRule): string {
       const events = rule.statuses
         ? `${counted(rule.count, 'response')} with status ${rule.statuses.join(' or ')}`
         : counted(rule.count, 'request')
-      const ban = rule.banS === undefined ? '' : `, then ban for ${periodText(rule.banS)}`
+      const ban = rule.banS === undefined ? '' : `, then ban for ${periodText(1000 * rule.banS)}`
       return `limit to ${events} in ${rule.periodS} s${ban}`
     }
     case 'password': {
-      const session = periodText(rule.sessionS ?? ruleLimits.defaultSessionS)
+      const session = periodText(1000 * (rule.sessionS ?? ruleLimits.defaultSessionS))
       return rule.form
         ? `password form (secret ${rule.secret}, session ${session})`
         : `password (secret ${rule.secret})`
@@ -53,18 +54,6 @@ function effectOf(rule: SiteRule): string {
     default:
       return rule.action
   }
-}
-
-/** Uses the largest unit that is exact. */
-function periodText(seconds: number): string {
-  const units = [
-    [86_400, 'day'],
-    [3600, 'hour'],
-    [60, 'minute'],
-    [1, 'second'],
-  ] as const
-  const [size, unit] = units.find(([one]) => seconds % one === 0)!
-  return counted(seconds / size, unit)
 }
 
 function conditionTexts(conditions: RuleConditions | undefined, showsValues: boolean): string[] {

@@ -2,7 +2,6 @@
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { fileEncoding } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
@@ -32,7 +31,8 @@ function mayNameNetlify(page: ScannedFile, reader: ChunkReader): boolean {
   if (chunkCount(page) > 1) return true
   const { buffer, byteOffset, length } = reader.read(page, 0)
   const bytes = Buffer.from(buffer, byteOffset, length)
-  return fileEncoding(bytes) !== 'utf-8' || bytes.includes('lify') || bytes.includes('LIFY')
+  // Only UTF-16 has zeros.
+  return bytes.includes(0) || bytes.includes('lify') || bytes.includes('LIFY')
 }
 
 /** With `folder`, a real path, unchanged pages without a form are not read again. Fault config/unreadable. */

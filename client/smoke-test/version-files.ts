@@ -1,7 +1,7 @@
 // Reads from the files of a version what its smoke test must know.
 
 import type { CID } from 'multiformats/cid'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -41,7 +41,7 @@ export function versionFiles(get: GetBlock, root: CID): VersionFiles {
 /** Throws the Faults of `files`. */
 export async function traitsOf(files: VersionFiles): Promise<VersionTraits> {
   const has = async (path: string): Promise<boolean> => (await files.resolve(path)).kind === 'file'
-  const textOf = async (path: string) => fromUtf8((await files.read(path)) ?? new Uint8Array()) ?? ''
+  const textOf = async (path: string) => validFileText((await files.read(path)) ?? new Uint8Array()) ?? ''
   const [hasFunctions, hasProxyFile, isApplication, redirects, named] = await Promise.all([
     has(optionsFile),
     has(proxyFileName),

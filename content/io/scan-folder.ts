@@ -6,7 +6,8 @@
 import { hash } from 'node:crypto'
 import { type BigIntStats, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import { asUtf8, fileEncoding, fileText, fromUtf8 } from '../../base/bytes.ts'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
+import { fileText, fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, readWholeFile, unreadable } from '../../base/io/file.ts'
 import { createYield } from '../../base/io/yield.ts'
@@ -181,12 +182,13 @@ const readByEdges = [
   '_routes.json',
 ]
 
-/** Edges read only UTF-8, and Windows PowerShell writes UTF-16. */
+/** Release 0.9.0 demands these files in UTF-8, and Windows PowerShell writes UTF-16. */
 async function convertedFiles(scan: FolderScan, { generated }: SelectionOptions): Promise<ScannedFile[]> {
   const converted: ScannedFile[] = []
   for (const path of readByEdges.filter(name => !generated?.has(name))) {
     const bytes = await bytesOfFile(scan, path)
-    if (bytes && fileEncoding(bytes) !== 'utf-8') converted.push(generatedFile(path, asUtf8(bytes)))
+    if (bytes && getBOMEncoding(bytes)?.startsWith('utf-16'))
+      converted.push(generatedFile(path, utf8(fileText(bytes))))
   }
   return converted
 }

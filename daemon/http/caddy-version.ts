@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process'
 import { stat } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
+import semverLt from 'semver/functions/lt.js'
 import { printableText } from '../../base/text/printable-text.ts'
 
 /** The first release with quic-go 0.59.1, which fixes CVE-2026-40898 (go.mod of Caddy's tags v2.11.2 and v2.11.3). */
@@ -19,8 +20,7 @@ export async function faultOfCaddy(program: string): Promise<string | undefined>
   const needed = `HTTP/3 needs Caddy ${versionMin} or later, because of the vulnerability CVE-2026-40898 in QUIC`
   if (version === undefined)
     return `${program}: shows no version (${printableText(output.trim().slice(0, 100))}); ${needed}`
-  const isOlder = version.localeCompare(versionMin, 'en', { numeric: true }) < 0
-  return isOlder ? `${program}: has version ${version}; ${needed}` : undefined
+  return semverLt(version, versionMin, true) ? `${program}: has version ${version}; ${needed}` : undefined
 }
 
 async function askVersion(program: string): Promise<string> {

@@ -1,12 +1,5 @@
 // Numbers and times as people read them.
 
-export function bytesText(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB']
-  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3))
-  const value = bytes / 1000 ** power
-  return `${value < 10 && power > 0 ? value.toFixed(1) : Math.round(value)} ${units[power]}`
-}
-
 export function rateText(perS: number): string {
   return perS < 10 ? perS.toFixed(1) : `${Math.round(perS)}`
 }
@@ -34,26 +27,9 @@ function twoDigits(part: number): string {
   return `${part}`.padStart(2, '0')
 }
 
-/** `3 minutes`. */
-export function durationText(ms: number): string {
-  const units = [
-    [86_400_000, 'day'],
-    [3_600_000, 'hour'],
-    [60_000, 'minute'],
-  ] as const
-  const [size, unit] = units.find(([size]) => ms >= size) ?? [1000, 'second']
-  return countText(Math.max(0, Math.floor(ms / size)), unit)
-}
-
 /** `1 file`, `2 files`. */
 export function countText(count: number, noun: string): string {
   return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
-}
-
-/** `3 hours ago`. */
-export function agoText(at: number): string {
-  const ms = Date.now() - at
-  return ms < 60_000 ? 'just now' : `${durationText(ms)} ago`
 }
 
 /** Gives a clause a capital letter, unless it begins with a name or a number. */

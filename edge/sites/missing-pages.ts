@@ -1,7 +1,7 @@
 // Tells from the files of a version for which pages it certainly answers 404 or 410.
 
 import * as v from 'valibot'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseTarget } from '../semantics/request-target.ts'
 import { parsePrivateInfo, privateInfoFile } from './encrypted-rules.ts'
@@ -51,8 +51,8 @@ async function functionPathsOf(files: VersionFiles): Promise<(segments: readonly
   if (bytes === undefined) return () => false
   const invoked = await files.read(routesFile)
   try {
-    const options = v.parse(sealedOptions, parseJsonText(fromUtf8(bytes) ?? '', keepLastKey))
-    const invokes = invoked && parseRoutes(fromUtf8(invoked) ?? '')
+    const options = v.parse(sealedOptions, parseJsonText(validFileText(bytes) ?? '', keepLastKey))
+    const invokes = invoked && parseRoutes(validFileText(invoked) ?? '')
     const routes = new FunctionRoutes(options.private.entries, { ...options, invokes })
     return segments => routes.answersRest || typeof routes.match(segments) === 'object'
   } catch {

@@ -6,7 +6,7 @@ import { parseProxyFile } from './proxy-file.ts'
 import { readRules } from './rule-files.ts'
 
 test('comments, trailing commas, units and single values are read', () => {
-  const text = `\ufeff{ // the shop\r\n "origins": {"HTTPS://Origin.example:443/": {"healthInterval": "1m",},},
+  const text = `{ // the shop\r\n "origins": {"HTTPS://Origin.example:443/": {"healthInterval": "1m",},},
     "cache": [{"path": "/a", "lifetime": 90, "staleOnError": "7d"}], "access": [{"path": "/", "rate": "5/10s"}]}`
   const { origins, cache, access } = parseProxyFile(text).settings!
   assert.equal(origins['https://origin.example']!.healthInterval, 60)

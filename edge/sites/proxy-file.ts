@@ -10,6 +10,7 @@ import { checkText, invalidCheck, isHttp, parseCheck } from '../../base/health-c
 import { parseIpNetwork, parseIpv4 } from '../../base/ip-address.ts'
 import { explain } from '../../base/schema.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { parseQuantity } from '../../base/text/units.ts'
 import { spelling } from '../proxy/origin-messages.ts'
 import { parseAuthority } from '../semantics/host-and-port.ts'
 import { parsePattern } from './path-pattern.ts'
@@ -60,12 +61,9 @@ function fields<Entries extends v.ObjectEntries>(entries: Entries) {
   )
 }
 
-const unitsS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, min: 60, h: 3600, d: 86_400 }
-
-function secondsOf(text: string): number | undefined {
-  const [, count, unit = ''] = /^(\d{1,8}) ?(|s|m|min|h|d)$/.exec(text) ?? []
-  return count === undefined ? undefined : Number(count) * unitsS[unit]!
-}
+/** Release 0.9.0 demands these forms, and closes a site whose file has another, such as `1.5h`. */
+const secondsOf = (text: string): number | undefined =>
+  /^\d{1,8} ?(|s|m|min|h|d)$/.test(text) ? parseQuantity(text.trim(), 's') : undefined
 
 const seconds = v.pipe(
   v.unknown(),

@@ -132,8 +132,8 @@ const lineCharactersMax = 2000
 /** Limited because every origin needs connections and memory on every edge. */
 const originsMax = 8
 
-/** A rule file may have a byte-order mark, and the line ends of any system. */
-export const linesOf = (text: string): string[] => text.replace(/^\ufeff/, '').split(/\r\n|\r|\n/)
+/** A rule file may have the line ends of any system. */
+export const linesOf = (text: string): string[] => text.split(/\r\n|\r|\n/)
 
 /** All errors in the order of lines; `redirects` is only valid without errors. */
 export function parseRedirects(text: string): {

@@ -6,7 +6,7 @@
 // fails like for any missing content, because its headers would be wrong.
 
 import { LRUCache } from 'lru-cache'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import type { Content } from '../dependencies.ts'
@@ -95,7 +95,7 @@ export function readRules(
 
 function textOf(bytes: Uint8Array, max: number): string | LineError {
   if (bytes.length > max) return { line: 0, what: `the file has ${bytes.length} bytes; ${max} are allowed` }
-  const text = fromUtf8(bytes)
+  const text = validFileText(bytes)
   // UTF-16 without a byte-order mark is valid UTF-8 if the text is ASCII.
   if (text === undefined || text.includes('\0'))
     return { line: 0, what: 'the file is not in UTF-8: save it in this encoding' }

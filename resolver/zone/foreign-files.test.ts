@@ -185,9 +185,7 @@ describe('reads a file saved as', () => {
   for (const [encoding, text] of [
     ['UTF-8 with a byte-order mark', octets(`\ufeff${added}`, 'utf8')],
     ['UTF-16 with a byte-order mark', octets(`\ufeff${added}`, 'utf16le')],
-    ['UTF-16 without one', octets(added, 'utf16le')],
     ['big-endian UTF-16', big(`\ufeff${added}`)],
-    ['big-endian UTF-16 without a byte-order mark', big(added)],
     ['UTF-8 with CR only', octets(added.replaceAll('\n', '\r'), 'utf8')],
     ['UTF-8 with CRLF and Ctrl-Z', octets(`${added.replaceAll('\n', '\r\n')}\x1a`, 'utf8')],
     ['UTF-8 with no-break spaces', octets(added.replace('a TXT', 'a\u00a0 TXT\u00a0'), 'utf8')],
@@ -201,7 +199,8 @@ describe('reads a file saved as', () => {
 describe('names the kind of a file that is not text:', () => {
   for (const [kind, text, message] of [
     ['compressed', '\x1f\x8b\x08\0', /gunzip/],
-    ['UTF-32', '\xff\xfe\0\0;\0\0\0', /UTF-32/],
+    ['UTF-32', '\xff\xfe\0\0;\0\0\0', /saved as UTF-8/],
+    ['UTF-16 without a byte-order mark', big(added), /saved as UTF-8/],
     ['BIND raw', '\0\0\0\x02\0\0\0\x01', /named-compilezone/],
     ['other', 'MZ\x90\0\x03', /binary/],
     ['empty', '\r\n', /empty/],

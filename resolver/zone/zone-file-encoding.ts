@@ -5,6 +5,8 @@
 
 import { isUtf8 } from 'node:buffer'
 import { stripVTControlCharacters } from 'node:util'
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
+import { fileText } from '../../base/bytes.ts'
 import { syntaxError } from '../wire/zone-file-words.ts'
 
 /** `text` has one character per octet, and so has the result. Throws Fault `config/invalid` for a binary file. */
@@ -22,23 +24,12 @@ export function isLegacyText(text: string): boolean {
   return /[\x80-\xff]/.test(text) && !isUtf8(Buffer.from(text, 'latin1'))
 }
 
-const bom = '\xef\xbb\xbf'
-
 function fromUnicode(text: string): string {
-  if (text.startsWith(bom)) return text.slice(bom.length)
-  if (text.startsWith('\x1f\x8b')) throw syntaxError('the file is compressed: unpack it with gunzip')
-  if (text.startsWith('\xff\xfe\0\0') || text.startsWith('\0\0\xfe\xff'))
-    throw syntaxError('the file is in UTF-32: save it as UTF-8')
-  const encoding = utf16Of(text)
-  if (encoding === undefined) return text
-  const decoded = new TextDecoder(encoding).decode(Buffer.from(text, 'latin1'))
-  return Buffer.from(decoded).toString('latin1')
-}
-
-/** UTF-16 is known by its byte-order mark, or by a zero beside each of the first two characters. */
-function utf16Of(text: string): 'utf-16le' | 'utf-16be' | undefined {
-  if (text.startsWith('\xff\xfe') || /^[^\0]\0[^\0]\0/.test(text)) return 'utf-16le'
-  return text.startsWith('\xfe\xff') || /^\0[^\0]\0[^\0]/.test(text) ? 'utf-16be' : undefined
+  const encoding = getBOMEncoding(Buffer.from(text.slice(0, 3), 'latin1'))
+  if (encoding === null) return text
+  // Decoding would replace invalid UTF-8, but a record may hold any octets (RFC 1035 §3.3).
+  if (encoding === 'utf-8') return text.slice(3)
+  return Buffer.from(fileText(Buffer.from(text, 'latin1'))).toString('latin1')
 }
 
 /** Files of old Macintosh programs separate lines with CR only. */
@@ -48,7 +39,8 @@ function withLineEnds(text: string): string {
 
 /** Secondaries of BIND store zones in its raw format: format number 2 or 3, then the version. */
 function binaryKind(text: string): string {
+  if (text.startsWith('\x1f\x8b')) return 'the file is compressed: unpack it with gunzip'
   if (!text.startsWith('\0\0\0\x02') && !text.startsWith('\0\0\0\x03'))
-    return 'the file contains zero octets: it is binary or damaged'
+    return 'the file contains zero octets: it is binary or damaged, or must be saved as UTF-8'
   return 'the file is in the raw format of BIND: convert it with named-compilezone -f raw -F text -o FILE ZONE RAWFILE'
 }

@@ -2,7 +2,7 @@
 //
 // The code is part of the site, so its root identifies it and a loaded program never changes.
 
-import { fromUtf8, utf8 } from '../../base/bytes.ts'
+import { fromUtf8, utf8, validFileText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import {
   type FunctionRoutes,
@@ -53,7 +53,7 @@ export async function loadProgram(
   const programOf = (modules: Program['modules'], paths: readonly string[]): Program => {
     const routing = {
       paths,
-      rules: rules.has(routesFile) ? (fromUtf8(rules.get(routesFile)!) ?? '') : undefined,
+      rules: rules.has(routesFile) ? (validFileText(rules.get(routesFile)!) ?? '') : undefined,
       pages: options.pages,
       answersRest: options.answersRest,
       isPrivate: options.private !== undefined,

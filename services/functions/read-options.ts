@@ -1,6 +1,6 @@
 // Reads the options of a version without loading its code.
 
-import { fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { type FunctionOptions, optionsBytesMax, parseOptions } from './options-file.ts'
@@ -15,5 +15,5 @@ export async function readOptions(
 ): Promise<FunctionOptions | undefined> {
   const found = await files.read(root, optionsFile, { bytesMax: optionsBytesMax, filesMax: 1 }, signal)
   const bytes = found.get(optionsFile)
-  return bytes && parseOptions(fromUtf8(bytes) ?? '')
+  return bytes && parseOptions(validFileText(bytes) ?? '')
 }

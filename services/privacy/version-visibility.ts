@@ -5,7 +5,7 @@
 // blocks are for keys with a right to its site. Zones are public, unless the network requires keys.
 
 import * as v from 'valibot'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { validFileText } from '../../base/bytes.ts'
 import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
@@ -137,7 +137,7 @@ export class VersionVisibility {
     const signal = AbortSignal.timeout(readMs)
     const read = async (path: string, bytesMax: number): Promise<string | undefined> => {
       const bytes = (await this.#sources.files.read(root, path, { bytesMax, filesMax: 1 }, signal)).get(path)
-      return bytes && (fromUtf8(bytes) ?? 'invalid')
+      return bytes && (validFileText(bytes) ?? 'invalid')
     }
     try {
       const rules = await read(proxyFileName, proxyFileBytesMax)

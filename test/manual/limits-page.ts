@@ -1,9 +1,9 @@
 // Generates the table of settings in docs/reference/limits.md. A setting that is named like a limit must be listed
 // here, or the types fail.
 
+import { quantityText } from '../../base/text/units.ts'
 import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
 import { privateRules } from '../../config/private-defaults.ts'
-import { quantityText } from '../../config/units.ts'
 
 type NamedAsLimit = Extract<SettingName, `${string}${'Max' | 'PerS' | 'PerHour'}`>
 

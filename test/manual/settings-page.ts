@@ -1,10 +1,10 @@
 // Generates docs/reference/settings.md from the definitions of the settings.
 
+import { quantityText, rangeText } from '../../base/text/units.ts'
 import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
 import { presets } from '../../config/presets.ts'
 import { isReloadable } from '../../config/reloadable-settings.ts'
 import type { SettingDefinition } from '../../config/setting-definition.ts'
-import { quantityText, rangeText } from '../../config/units.ts'
 
 const definitions: Readonly<Record<string, SettingDefinition>> = settingDefinitions
 

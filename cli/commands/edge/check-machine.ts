@@ -8,6 +8,7 @@ import { mkdir } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'
 import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
+import { sizeText } from '../../../base/bytes.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { tryWrite } from '../../../base/io/disk-check.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
@@ -193,7 +194,6 @@ export class MachineCheck {
     const name = 'disk'
     await mkdir(folder, { recursive: true })
     const free = await spareBytes(folder)
-    const gib = (bytes: number): string => `${(bytes / 1024 ** 3).toFixed(1)} GiB`
     if (free <= 0)
       return failed(name, `the disk of ${folder} is full`, 'Free some space: an edge keeps a reserve.')
     const fault = await tryWrite(folder)
@@ -204,9 +204,9 @@ export class MachineCheck {
     const unusedBytes = wanted - (status?.content.bytes ?? 0)
     // A limit that follows from the size of the disk says nothing about the space that sites need.
     if (free >= Math.min(unusedBytes, contentSettings['store.bytesMax'].default))
-      return ok(name, `${gib(free)} free`)
-    const hint = `The disk may be full before sites reach store.bytesMax (${gib(wanted)}).`
-    return warning(name, `${gib(free)} free`, `${hint} Free some space if they need more.`)
+      return ok(name, `${sizeText(free)} free`)
+    const hint = `The disk may be full before sites reach store.bytesMax (${sizeText(wanted)}).`
+    return warning(name, `${sizeText(free)} free`, `${hint} Free some space if they need more.`)
   }
 
   async #checkEndpoint(chain: OpenChain, status: EdgeStatus | undefined): Promise<CheckResult> {

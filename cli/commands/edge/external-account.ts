@@ -72,9 +72,9 @@ async function askForAccount(what: string): Promise<string> {
   const { line } = createTerminal(process.stderr)
   line(`\n  Before it issues certificates, ${what} (EAB).\n`)
   for (;;) {
-    const id = (await promptSecret('  Key ID, or Enter to skip (not shown): ')).trim()
+    const id = (await promptSecret('  Key ID, or Enter to skip: ')).trim()
     if (id === '') return ''
-    const key = (await promptSecret('  HMAC key (not shown): ')).trim().replace(/=+$/, '')
+    const key = (await promptSecret('  HMAC key: ')).trim().replace(/=+$/, '')
     if (settingDefinitions[setting].pattern.test(`${id}:${key}`)) return `${id}:${key}`
     line('  The key ID must have no colon or space, and the HMAC key 16 to 200 characters in base64url.')
   }

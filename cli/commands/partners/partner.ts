@@ -3,6 +3,7 @@
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { parseQuantity } from '../../../base/text/units.ts'
 import { withRegisteredEdges } from '../../../client/edges/registry-from-edges.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import type { SignedRequest } from '../../../client/operations/signed-request.ts'
@@ -18,7 +19,6 @@ import {
   type TakenCopy,
   takeFromPartner,
 } from '../../../client/partners/partners.ts'
-import { parseQuantity } from '../../../config/units.ts'
 import type { Partner, PartnerCopy } from '../../../services/partners/api.ts'
 import { isInvitation } from '../../../services/partners/partner-key.ts'
 import { dayOf } from '../../../services/usage/api/usage.ts'

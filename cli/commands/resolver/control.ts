@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { SentFault } from '../../../base/api/response.ts'
+import { sizeText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
@@ -121,8 +122,9 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   for (const text of configuration?.addressProblems ?? [])
     terminal.line(`  ${terminal.paint('yellow', 'an address is left out:')} ${text}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
-  const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
-  terminal.line(`  ${counted(cache.entries, 'cached answer')} in ${megabytes} MB, ${stale} served stale`)
+  terminal.line(
+    `  ${counted(cache.entries, 'cached answer')} in ${sizeText(cache.bytes)}, ${stale} served stale`,
+  )
   for (const list of status.lists ?? []) terminal.line(`  ${listText(list)}`)
   if (status.access?.isAdmitted === false)
     terminal.line(`  Lists, names and servers are not shown. ${secretHint}`)

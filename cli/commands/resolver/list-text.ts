@@ -3,13 +3,8 @@
 import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
-import { durationText } from '../../../client/operations/duration-text.ts'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { ListState } from '../../../local-resolver/api/lists.ts'
-
-function agoText(at: number): string {
-  const ms = Date.now() - at
-  return ms < 60_000 ? 'just now' : `${durationText(ms)} ago`
-}
 
 const kinds: Readonly<Record<string, string>> = {
   block: 'block list',

@@ -52,7 +52,7 @@ test('a summary names exceptions, queries, bans and forms', async () => {
     [['block', undefined, { exceptQuery: ['?a%5B%5D=b'] }], 'except query a[]'],
     [
       ['limit', '9/s', { ban: 5_400_000, countStatus: ['4XX'] }],
-      'status 4xx in 1 s, then ban for 90 minutes',
+      'status 4xx in 1 s, then ban for 1 hour 30 minutes',
     ],
     [['password', undefined, { secret: 'A', form: true }], 'form (secret A, session 7 days)'],
   ]

@@ -1,7 +1,7 @@
 // Reads and writes files of SQL in parts. An export can be longer than the longest string of JavaScript.
 
 import { createReadStream } from 'node:fs'
-import { fileEncoding, fileText } from '../../../base/bytes.ts'
+import { fileDecoder, fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { unreadable, writeWhole } from '../../../base/io/file.ts'
 import { csvNote, looksLikeCsv } from '../../../base/text/csv.ts'
@@ -13,7 +13,7 @@ export async function* readSql(file: string): AsyncGenerator<string> {
   try {
     for await (const chunk of createReadStream(file, { highWaterMark: scriptPartBytes })) {
       if (decoder === undefined) refuseTable(fileText(chunk), file)
-      decoder ??= new TextDecoder(fileEncoding(chunk), { fatal: true })
+      decoder ??= fileDecoder(chunk, { fatal: true })
       yield decoder.decode(chunk, { stream: true })
     }
     yield decoder?.decode() ?? ''

@@ -8,5 +8,5 @@ test('no argument becomes an option, or a word of the shell', () => {
     arguments: ['--wallet=x', "it's"],
     options: { json: true, tls: false },
   }
-  assert.equal(lineOf(request), "inxt kv get --json -- --wallet=x 'it'\\''s'")
+  assert.equal(lineOf(request), `inxt kv get --json -- --wallet=x 'it'"'"'s'`)
 })

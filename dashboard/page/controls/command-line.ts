@@ -1,5 +1,7 @@
 // The command line that does the same as a dialog. The page only shows it.
 
+import { join } from 'shlex'
+
 export interface CommandRequest {
   /** Words after `inxt`, such as `dns add`. */
   readonly command: string
@@ -20,7 +22,5 @@ function commandArgs({ command, arguments: given = [], options = {} }: CommandRe
 }
 
 export function lineOf(request: CommandRequest): string {
-  const quoted = (word: string): string =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
-  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandArgs(request).map(quoted).join(' ')}`
+  return `${request.server === undefined ? '' : 'sudo '}inxt ${join(commandArgs(request))}`
 }

@@ -1,12 +1,13 @@
 // The fields of an import: the exported files, and what becomes of records that depend on the old provider.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import { zoneUploads } from '../../overviews/zone-uploads.ts'
 import type { InputOf } from '../../server/operations/all-operations.ts'
 import { DropZone } from '../controls/drop-zone.tsx'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Problem } from '../controls/states.tsx'
-import { bytesText, countText } from '../format-text.ts'
+import { countText } from '../format-text.ts'
 import { droppedFiles, type SiteFile } from '../sites/site-files.tsx'
 
 export type ExportedFile = InputOf<'domain.import'>['file']
@@ -47,7 +48,7 @@ async function readFiles(files: readonly SiteFile[], countMax: number): Promise<
   if (files.length > countMax) throw new Error(`Choose at most ${countText(countMax, 'file')}.`)
   if (bytes > bytesMax)
     throw new Error(
-      `The page imports up to ${bytesText(bytesMax)} at once, and this is ${bytesText(bytes)}. ` +
+      `The page imports up to ${sizeText(bytesMax)} at once, and this is ${sizeText(bytes)}. ` +
         'In a terminal, `inxt domain add` and `inxt domain import` take more.',
     )
   const read = ({ path, file }: SiteFile): Promise<ExportedFile> =>

@@ -1,9 +1,9 @@
 // The domains that the team has released recently, with buttons that undo it.
 
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { agoText } from '../format-text.ts'
 
 export type ReleasedProps = Pick<ResultOf<'domain.list'>, 'released'>
 

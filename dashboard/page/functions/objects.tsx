@@ -1,19 +1,20 @@
 // The buckets of a site and their objects.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import { objectBytesMax } from '../../overviews/action-events.ts'
 import { download, Field, submitting } from '../controls/fields.tsx'
 import { Pager, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty, Problem } from '../controls/states.tsx'
-import { bytesText, timeText } from '../format-text.ts'
+import { timeText } from '../format-text.ts'
 import { type SiteData, useDataChoice } from '../sites/data-choice.tsx'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { Read, ReadCard, useOperation } from '../wallet/use-operation.tsx'
 
-const limitText = `This page transfers objects of up to ${bytesText(objectBytesMax)}.`
+const limitText = `This page transfers objects of up to ${sizeText(objectBytesMax)}.`
 
 export function Objects({ site }: SiteProps) {
   const { data, choice } = useDataChoice(site.name)
@@ -91,7 +92,7 @@ export function Objects({ site }: SiteProps) {
                     {objects.map(({ key, sizeBytes, uploadedAt }) => (
                       <tr key={key}>
                         <td class="hash">{key}</td>
-                        <td class="number">{bytesText(sizeBytes)}</td>
+                        <td class="number">{sizeText(sizeBytes)}</td>
                         <td class="time optional">{timeText(uploadedAt)}</td>
                         <td class="actions">
                           <button

@@ -1,11 +1,12 @@
 // The secrets of a site, and the keys with which other programs may act for it.
 
+import { agoText } from '../../../client/operations/duration-text.ts'
 import { Check, Copyable, download, Field } from '../controls/fields.tsx'
 import { Card, Facts, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Warnings } from '../controls/states.tsx'
 import { inxtText } from '../format-amounts.ts'
-import { agoText, dayText, timeText } from '../format-text.ts'
+import { dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { lateEdgeTexts, liveVersionText, outcomeOf } from '../team/outcome.tsx'

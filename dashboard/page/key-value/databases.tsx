@@ -1,13 +1,14 @@
 // The SQL databases of a site: their sizes, a console, and their restore points.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Field, submitting } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
 import { OnChange, useOnChange } from '../controls/on-change.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty } from '../controls/states.tsx'
-import { bytesText, countText, timeText } from '../format-text.ts'
+import { countText, timeText } from '../format-text.ts'
 import { type SiteData, useDataChoice } from '../sites/data-choice.tsx'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
@@ -62,7 +63,7 @@ export function Databases({ site }: SiteProps) {
                   <td class="breaks">
                     {database} <small>{text}</small>
                   </td>
-                  <td class="number">{bytesText(bytes)}</td>
+                  <td class="number">{sizeText(bytes)}</td>
                   <td class="actions">
                     <OperationButton
                       label="Restore"
@@ -114,7 +115,7 @@ function Console({
       <Field
         label="Database"
         name="database"
-        choices={databases.map(({ name, bytes }) => [name, `${name} (${bytesText(bytes)})`])}
+        choices={databases.map(({ name, bytes }) => [name, `${name} (${sizeText(bytes)})`])}
       />
       <Field
         label="SQL"
@@ -138,7 +139,7 @@ function Console({
 function Result({ columns, rows, rowCount, changes }: Rows) {
   const cell = (value: Rows['rows'][number][number]) =>
     typeof value === 'object' ? (
-      <span class="soft">{value ? `BLOB, ${bytesText(value.length)}` : 'NULL'}</span>
+      <span class="soft">{value ? `BLOB, ${sizeText(value.length)}` : 'NULL'}</span>
     ) : (
       value
     )

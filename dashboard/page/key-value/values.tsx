@@ -1,13 +1,14 @@
 // The key-value store of a site: its keys, each value, and the addresses for Redis clients.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import type { ListedValues } from '../../../client/key-value/site-values.ts'
 import { Check, Copyable, download, Field, submitting } from '../controls/fields.tsx'
 import { Card, Pager, Table } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
-import { bytesText, timeText } from '../format-text.ts'
+import { timeText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { HomeEdge } from './home-edge.tsx'
@@ -138,7 +139,7 @@ function Value({ name, valueKey }: { readonly name: string; readonly valueKey: s
         const bytes = Uint8Array.from(atob(base64), character => character.charCodeAt(0))
         return (
           <>
-            <p>The page cannot edit these {bytesText(bytes.length)} without changing other bytes.</p>
+            <p>The page cannot edit these {sizeText(bytes.length)} without changing other bytes.</p>
             <button type="button" onClick={() => download('value', bytes)}>
               Download the value
             </button>

@@ -1,5 +1,7 @@
 // The health of an edge: the checks of `inxt doctor` that its status allows, and what only other edges know of it.
 
+import coerce from 'semver/functions/coerce.js'
+import compare from 'semver/functions/compare.js'
 import type { WhyResponse } from '../../../base/api/edge.ts'
 import { type CheckResult, failed, ok, warning } from '../../../client/checks/check-result.ts'
 import { type EdgeOverview, isUp } from '../../overviews/edge-summaries.ts'
@@ -49,5 +51,5 @@ export function worstOf(checks: readonly CheckResult[]): CheckResult | undefined
 }
 
 function byVersion(a: string, b: string): number {
-  return a.localeCompare(b, 'en', { numeric: true })
+  return compare(coerce(a) ?? '0.0.0', coerce(b) ?? '0.0.0')
 }

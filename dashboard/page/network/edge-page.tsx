@@ -1,15 +1,17 @@
 // One edge: its health, traffic, disk and reputation. Its operator also gets its deny list and further checks.
 
 import type { WhyResponse } from '../../../base/api/edge.ts'
+import { sizeText } from '../../../base/bytes.ts'
 import { shareText } from '../../../base/text/share-text.ts'
 import type { CheckResult } from '../../../client/checks/check-result.ts'
+import { agoText, periodText } from '../../../client/operations/duration-text.ts'
 import type { EdgeFigures } from '../../overviews/edge-summaries.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Card, Facts, Heading } from '../controls/layout.tsx'
 import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { agoText, bytesText, countText, durationText, numberText, rateText } from '../format-text.ts'
+import { countText, numberText, rateText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -94,8 +96,8 @@ function Machine({ report }: { readonly report: EdgeFigures }) {
         ['Requests', numberText(requests), `and ${numberText(queries)} DNS queries`],
         [
           'Disk',
-          bytesText(content.bytes),
-          `${shareText(content.bytes, content.bytesMax)} of ${bytesText(content.bytesMax)}`,
+          sizeText(content.bytes),
+          `${shareText(content.bytes, content.bytesMax)} of ${sizeText(content.bytesMax)}`,
         ],
         [
           'Stored versions',
@@ -103,8 +105,8 @@ function Machine({ report }: { readonly report: EdgeFigures }) {
           deniedSites > 0 && `${countText(deniedSites, 'site')} refused`,
         ],
         ['Certificates', numberText(certificates)],
-        ['Memory', bytesText(memoryBytes)],
-        ['Version', version, `runs for ${durationText(Date.now() - startedAt)}`],
+        ['Memory', sizeText(memoryBytes)],
+        ['Version', version, `runs for ${periodText(Date.now() - startedAt, 1)}`],
       ]}
     />
   )

@@ -1,9 +1,11 @@
 // The table of edges: health, load, disk, certificates and version.
 
+import { sizeText } from '../../../base/bytes.ts'
+import { periodText } from '../../../client/operations/duration-text.ts'
 import type { EdgeOverview } from '../../overviews/edge-summaries.ts'
 import { Table } from '../controls/layout.tsx'
 import { Badge, Message } from '../controls/states.tsx'
-import { bytesText, durationText, rateText } from '../format-text.ts'
+import { rateText } from '../format-text.ts'
 import { checksOf, worstOf } from './edge-checks.ts'
 import type { Rates } from './request-rates.ts'
 
@@ -40,10 +42,10 @@ export function EdgeTable({ edges, rates, selected }: EdgeTableProps) {
             </td>
             <td class="number optional">{rate && rateText(rate.requests)}</td>
             <td class="number optional">{rate && rateText(rate.queries)}</td>
-            <td class="number optional">{report && bytesText(report.content.bytes)}</td>
+            <td class="number optional">{report && sizeText(report.content.bytes)}</td>
             <td class="number optional">{report?.certificates}</td>
             <td class="optional">{report?.version}</td>
-            <td class="optional">{report && durationText(Date.now() - report.startedAt)}</td>
+            <td class="optional">{report && periodText(Date.now() - report.startedAt, 1)}</td>
           </tr>
         )
       })}

@@ -1,11 +1,12 @@
 // The edges of a network: their health and load, a map, and those that DNS names for a client.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import { devnetSite } from '../../overviews/devnet-overview.ts'
 import { type EdgeFigures, isUp } from '../../overviews/edge-summaries.ts'
 import { Card, Heading } from '../controls/layout.tsx'
 import { Figures } from '../figure-row.tsx'
-import { bytesText, rateText, suffixText } from '../format-text.ts'
+import { rateText, suffixText } from '../format-text.ts'
 import { isSite } from '../network-source.ts'
 import { DevnetPanel } from './devnet-panel.tsx'
 import { Answer, useDnsAnswer } from './dns-answer.tsx'
@@ -76,8 +77,8 @@ function EdgeHealth({ rates, selected }: { readonly rates: Rates; readonly selec
             ['DNS queries', rateOf('queries'), 'each second'],
             [
               'Stored',
-              bytesText(sumOf(({ content }) => content.bytes)),
-              `of ${bytesText(sumOf(({ content }) => content.bytesMax))}`,
+              sizeText(sumOf(({ content }) => content.bytes)),
+              `of ${sizeText(sumOf(({ content }) => content.bytesMax))}`,
             ],
           ]}
         />

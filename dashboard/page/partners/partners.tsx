@@ -1,13 +1,14 @@
 // The teams that keep this one online, and those that it keeps online.
 
 import { sizeText } from '../../../base/bytes.ts'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import { partnerTrust, usualQuota } from '../../../client/partners/partner-terms.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Message, Warnings } from '../controls/states.tsx'
-import { agoText, dayText, sentenceText } from '../format-text.ts'
+import { dayText, sentenceText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 

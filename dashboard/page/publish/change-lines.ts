@@ -1,15 +1,15 @@
 // The lines that show which files of a site change.
 
+import { sizeText } from '../../../base/bytes.ts'
 import type { FileChange } from '../../../client/publish/compare-versions.ts'
 import { codeFile, encryptedPath } from '../../../client/publish/internal-paths.ts'
-import { bytesText } from '../format-text.ts'
 
 const signs = { added: '+', changed: '~', removed: '-' } as const
 
 function lineOf({ path, change, bytes, bytesBefore }: FileChange): string {
   if (path === codeFile) return `${signs[change]} server code`
-  if (change === 'changed') return `~ ${path} (${bytesText(bytesBefore)} → ${bytesText(bytes)})`
-  return change === 'added' ? `+ ${path} (${bytesText(bytes)})` : `- ${path}`
+  if (change === 'changed') return `~ ${path} (${sizeText(bytesBefore)} → ${sizeText(bytes)})`
+  return change === 'added' ? `+ ${path} (${sizeText(bytes)})` : `- ${path}`
 }
 
 /** Collapses the encrypted files into a single first line. */

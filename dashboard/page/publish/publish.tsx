@@ -1,6 +1,7 @@
 // Publishes a folder: the visitor chooses it, sees what changes and what it costs, and then publishes it.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import { messageLengthMax } from '../../../registry-contract/signed/noted-versions.ts'
 import type { PlanOverview } from '../../overviews/network-overview.ts'
 import { DropZone } from '../controls/drop-zone.tsx'
@@ -11,7 +12,7 @@ import { useOnChange } from '../controls/on-change.tsx'
 import { Loading, Problem, type ProblemText, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { inxtText } from '../format-amounts.ts'
-import { bytesText, countText } from '../format-text.ts'
+import { countText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { chosenFiles, droppedFiles, type SiteFile, sendFiles } from '../sites/site-files.tsx'
 import type { SiteProps } from '../sites/site-state.tsx'
@@ -135,7 +136,7 @@ function FolderInput({ files, choose }: FolderInputProps) {
     >
       {files.length === 0
         ? 'Drop the folder of your site here, or'
-        : `${countText(files.length, 'file')}, ${bytesText(bytes)}. Drop another folder, or`}
+        : `${countText(files.length, 'file')}, ${sizeText(bytes)}. Drop another folder, or`}
       <span class="link">choose a folder</span>
     </DropZone>
   )
@@ -221,7 +222,7 @@ function Plan(props: PlanProps) {
       )}
       <Figures
         rows={[
-          ['Size', bytesText(plan.bytes), countText(plan.files, 'file')],
+          ['Size', sizeText(plan.bytes), countText(plan.files, 'file')],
           ['Changes', `${plan.changed}`, 'compared with the live version'],
           ...(isFree ? [] : costs),
         ]}

@@ -2,13 +2,15 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { SiteOverview } from '../../overviews/network-overview.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
 import { Card, SiteLink, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Loading, Problem } from '../controls/states.tsx'
-import { agoText, bytesText, countText, timeText, versionText } from '../format-text.ts'
+import { countText, timeText, versionText } from '../format-text.ts'
 import { type Content, isPublished, type SiteProps, useVersions } from '../sites/site-state.tsx'
 import { lateEdgeTexts } from '../team/outcome.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
@@ -139,7 +141,7 @@ function Row({ version, before, isLive, children }: RowProps) {
       <td title={timeText(at)}>
         {agoText(at)} <small>{'by' in version && nameOf(version.by, version.byName)}</small>
       </td>
-      <td class="number optional">{bytes !== null && bytesText(bytes)}</td>
+      <td class="number optional">{bytes !== null && sizeText(bytes)}</td>
       <td class="actions">
         {children}
         {cid && before && before !== cid && (

@@ -1,10 +1,11 @@
 // Saves all requests that match a search as a file, and says what the file lacks.
 
 import { useEffect, useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import type { InputOf, ResultOf } from '../../server/operations/all-operations.ts'
 import { download } from '../controls/fields.tsx'
 import { Problem, Warnings } from '../controls/states.tsx'
-import { bytesText, countText } from '../format-text.ts'
+import { countText } from '../format-text.ts'
 import { useVisitor } from '../wallet/visitor.tsx'
 
 type Input = InputOf<'site.exportRequests'>
@@ -56,7 +57,7 @@ export function ExportRequests({ search }: { readonly search: Omit<Input, 'forma
           </button>
         ))}
         <span role="status" class="soft">
-          {bytes !== undefined && `Exporting… ${bytesText(bytes)}`}
+          {bytes !== undefined && `Exporting… ${sizeText(bytes)}`}
           {result && `Saved ${countText(result.lines, 'line')}.`}
         </span>
       </div>

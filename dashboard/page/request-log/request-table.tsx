@@ -1,11 +1,12 @@
 // Lines of the request log, live or past. The time of a line opens all that is known about it.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { RequestLogLine } from '../../../client/request-log/site-logs.ts'
 import { PlainDialog } from '../controls/dialog.tsx'
 import { Facts, Table } from '../controls/layout.tsx'
-import { bytesText, clockText, countText, dayText, msText } from '../format-text.ts'
+import { clockText, countText, dayText, msText } from '../format-text.ts'
 import { CountrySource } from '../usage/country-source.tsx'
 
 const heads = ['Time', 'Status', 'Request', 'Cache:optional', 'Duration:number optional', 'Client:optional']
@@ -73,7 +74,7 @@ export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
     'Wait for the origin': originMs && msText(originMs),
     'First byte': msText(line.ms),
     'Last byte': totalMs && msText(totalMs),
-    Size: bytes !== null && bytesText(bytes),
+    Size: bytes !== null && sizeText(bytes),
     'Request id': line.id,
   }
   return (

@@ -1,11 +1,11 @@
 // The devices that have sent queries, each of which can become a client with one click.
 
 import type { ResponseOf } from '../../../base/api/route.ts'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { Device } from '../../../local-resolver/api/history.ts'
 import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { Problem } from '../controls/states.tsx'
-import { agoText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { onForm, useChange, usePage } from './page-state.tsx'
 

@@ -1,10 +1,12 @@
 // The block and allow lists: how large and how fresh each is, and the controls that add, switch and update them.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { ListState, ListUpdate } from '../../../local-resolver/api/lists.ts'
 import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { Problem } from '../controls/states.tsx'
-import { agoText, bytesText, countText } from '../format-text.ts'
+import { countText } from '../format-text.ts'
 import { type Change, onForm, useChange, usePage } from './page-state.tsx'
 
 const kinds: Readonly<Record<string, string>> = {
@@ -144,7 +146,7 @@ function factsOf(list: ListState): string {
   if (list.isPending) return list.problem ? 'Not in force yet' : 'Not in force yet: downloading'
   const facts = [
     list.isDisabled ? 'Switched off' : countText(names, units[kind] ?? 'name'),
-    bytes !== undefined && bytesText(bytes),
+    bytes !== undefined && sizeText(bytes),
     ignored > 0 && `${countText(ignored, 'line')} ignored`,
     updatedAt !== undefined && `${list.problem ? 'version from' : 'updated'} ${agoText(updatedAt)}`,
     checkedAt !== undefined && !list.problem && `checked ${agoText(checkedAt)}`,

@@ -3,11 +3,13 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ResponseOf } from '../../../base/api/route.ts'
+import { sizeText } from '../../../base/bytes.ts'
+import { periodText } from '../../../client/operations/duration-text.ts'
 import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Problem } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { bytesText, dayText, durationText, msText } from '../format-text.ts'
+import { dayText, msText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { hostText, numberText, type Status, usePage } from './page-state.tsx'
 import { LogSwitch } from './query-log.tsx'
@@ -31,14 +33,14 @@ export function Overview() {
   return (
     <div class="grid">
       <section class="wide">
-        <h2>Since the start, {durationText(Date.now() - startedAt)} ago</h2>
+        <h2>Since the start, {periodText(Date.now() - startedAt, 1)} ago</h2>
         <Figures
           rows={[
             ['Queries', numberText(queries)],
             ['Blocked', numberText(blocked), shareText(blocked, queries)],
             ['Failed', numberText(failed), shareText(failed, queries)],
             ['From the cache', numberText(cached), shareText(cached, queries)],
-            ['Cached answers', numberText(cache.entries), bytesText(cache.bytes)],
+            ['Cached answers', numberText(cache.entries), sizeText(cache.bytes)],
           ]}
         />
       </section>

@@ -1,10 +1,11 @@
 // The clients that the limits of a site have banned.
 
 import { useState } from 'preact/hooks'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import { Pager, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Warnings } from '../controls/states.tsx'
-import { agoText, countText, timeText } from '../format-text.ts'
+import { countText, timeText } from '../format-text.ts'
 import { Expiry } from '../sites/expiry.tsx'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 

@@ -1,14 +1,13 @@
 // Turns the form for a new rule into the input of its operation, and into its command. Fields are named as flags.
 
+import { parseQuantity } from '../../../base/text/units.ts'
 import type { InputOf } from '../../server/operations/all-operations.ts'
 import type { CommandRequest } from '../controls/command-line.ts'
 import { skipTrialInput, skipTrialOption } from '../sites/skip-trial.ts'
 
 type Values = Readonly<Record<string, string | undefined>>
 
-const unitMs = { m: 60_000, h: 3_600_000, d: 86_400_000 }
-const durationMs = (text: string): number =>
-  Number.parseInt(text, 10) * unitMs[text.at(-1) as keyof typeof unitMs]
+const durationMs = (text: string): number => parseQuantity(text, 'ms')!
 const fieldsWithoutFlag = ['action', 'value', 'password', 'html', 'skip-trial']
 const singleFields = [
   'note',

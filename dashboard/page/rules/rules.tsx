@@ -1,13 +1,14 @@
 // The rules of a site, those of its live `_proxy.json`, and who changed them.
 
 import { useState } from 'preact/hooks'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { RuleTexts } from '../../../client/rules/describe-rule.ts'
 import type { ListedRule, SiteRules } from '../../../client/rules/site-rules.ts'
 import { Check } from '../controls/fields.tsx'
 import { Card, Pager, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
-import { agoText, countText, timeText } from '../format-text.ts'
+import { countText, timeText } from '../format-text.ts'
 import { Expiry } from '../sites/expiry.tsx'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { skipTrialField, skipTrialInput, skipTrialOption } from '../sites/skip-trial.ts'

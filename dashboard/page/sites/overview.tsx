@@ -1,10 +1,12 @@
 // The first part of a site's page: its live version, its health, and its recent traffic.
 
+import { sizeText } from '../../../base/bytes.ts'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import { neverExpires } from '../../../registry-contract/names/name-expiry.ts'
 import { Card, Facts, SiteLink } from '../controls/layout.tsx'
 import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'
-import { agoText, bytesText, dayText, timeText } from '../format-text.ts'
+import { dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { VersionSource } from '../publish/versions.tsx'
 import { TrafficSummary, useTraffic } from '../usage/traffic.tsx'
@@ -74,7 +76,7 @@ function LiveVersion(props: SiteProps) {
             title={timeText(live.at)}
           >{`${agoText(live.at)} by ${nameOf(live.by, live.byName)}`}</span>,
         ],
-        live.bytes !== null && ['Size', bytesText(live.bytes)],
+        live.bytes !== null && ['Size', sizeText(live.bytes)],
         live.url !== null && ['Its own address', <SiteLink key="url" url={live.url} />],
         live.cid !== null && ['Storage', `${answer.holders.length} of ${edges.length} edges store all of it`],
         (domains.length > 0 || actions.includes('manage')) && [

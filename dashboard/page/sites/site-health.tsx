@@ -2,12 +2,13 @@
 
 import { createContext, type RenderableProps } from 'preact'
 import { useContext, useEffect } from 'preact/hooks'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { HealthState, TargetHealth } from '../../../services/health/api/health.ts'
 import { effectText, stateWords } from '../../../services/health/api/target-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, Table } from '../controls/layout.tsx'
 import { Badge, Message, Problem, type Tone } from '../controls/states.tsx'
-import { agoText, sentenceText, timeText } from '../format-text.ts'
+import { sentenceText, timeText } from '../format-text.ts'
 import { type Reading, useOperation } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet } from '../wallet/visitor.tsx'
 

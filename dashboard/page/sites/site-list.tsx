@@ -1,6 +1,7 @@
 // The visitor's sites, each with its address, state, last publication and requests; or the first steps.
 
 import { useEffect, useState } from 'preact/hooks'
+import { agoText } from '../../../client/operations/duration-text.ts'
 import type { SiteStatistics } from '../../../client/usage/site-statistics.ts'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import type { SitePage } from '../../overviews/site-pages.ts'
@@ -8,7 +9,7 @@ import { Copyable, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
 import { Empty, InTerminal, Loading, Message, Problem } from '../controls/states.tsx'
-import { agoText, countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
+import { countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'

@@ -1,10 +1,10 @@
 // What all parts of a site's page get, and the state of a site in one word.
 
 import { healthOfSite } from '../../../client/health/site-state.ts'
+import { periodText } from '../../../client/operations/duration-text.ts'
 import { renewalMs } from '../../../registry-contract/names/name-expiry.ts'
 import type { ListedSite, SiteOverview } from '../../overviews/network-overview.ts'
 import { Badge, type Tone } from '../controls/states.tsx'
-import { durationText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { type Serving, servingOf } from './serving-state.ts'
@@ -49,7 +49,7 @@ export function SiteState({ site }: Pick<SiteProps, 'site'>) {
   if (leftMs < 0) return <Badge tone="bad">Expired</Badge>
   const tone = problemTones[state]
   if (tone !== undefined) return <Badge tone={tone}>{state}</Badge>
-  if (leftMs < renewalMs) return <Badge tone="warning">Expires in {durationText(leftMs)}</Badge>
+  if (leftMs < renewalMs) return <Badge tone="warning">Expires in {periodText(leftMs, 1)}</Badge>
   return <Badge tone={state === 'Live' ? 'good' : 'plain'}>{state}</Badge>
 }
 

@@ -1,6 +1,7 @@
 // What the edges counted for a site: visitors, and requests by time, path, status, cache result, country and edge.
 
 import { useState } from 'preact/hooks'
+import { sizeText } from '../../../base/bytes.ts'
 import { shareText } from '../../../base/text/share-text.ts'
 import type { RequestsBy, SiteStatistics, Traffic as Sums } from '../../../client/usage/site-statistics.ts'
 import { Chart } from '../controls/chart.tsx'
@@ -8,7 +9,7 @@ import { Card, Choice } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { bytesText, numberText } from '../format-text.ts'
+import { numberText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { Countries } from './countries.tsx'
@@ -104,7 +105,7 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
             rows={[
               ['Visitors', numberText(sumOf(statistics, 'visitors')), 'sum of the days'],
               ['Requests', numberText(sum('requests'))],
-              ['Sent', bytesText(sum('bytes'))],
+              ['Sent', sizeText(sum('bytes'))],
               ['From the edge', shareText(sum('cacheHits'), admitted), 'stored or cached there'],
               ['Blocked', numberText(sum('blocked')), 'by a rule or a limit'],
               [

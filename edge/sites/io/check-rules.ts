@@ -5,7 +5,7 @@
 // redirect loops and rewrites to missing files. All errors are reported at once, each with file and line.
 
 import { join } from 'node:path'
-import { asUtf8, fileText } from '../../../base/bytes.ts'
+import { fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readBytes } from '../../../base/io/file.ts'
 import { csvNote, looksLikeCsv } from '../../../base/text/csv.ts'
@@ -42,7 +42,7 @@ export async function checkRules(
 ): Promise<CheckedRules> {
   const published = checkedFiles.filter(name => files.has(name))
   const read = async (name: string) =>
-    asUtf8((await readBytes(join(folder, name), fileLimits.json)) ?? new Uint8Array())
+    (await readBytes(join(folder, name), fileLimits.json)) ?? new Uint8Array()
   const given = await Promise.all(
     published.map(async name => [name, generated?.get(name) ?? (await read(name))] as const),
   )

@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { fileEncoding } from '../../../base/bytes.ts'
+import { fileDecoder } from '../../../base/bytes.ts'
 import { tooLarge, unreadable } from '../../../base/io/file.ts'
 import { listLimits } from '../parse-block-lists.ts'
 
@@ -16,7 +16,7 @@ export function* readPieces(path: string): Generator<string> {
   try {
     file = openSync(path, 'r')
     let bytes = readSync(file, buffer)
-    const decoder = new TextDecoder(fileEncoding(buffer))
+    const decoder = fileDecoder(buffer)
     for (; bytes > 0 && at <= listLimits.fileBytesMax; bytes = readSync(file, buffer)) {
       at += bytes
       yield decoder.decode(buffer.subarray(0, bytes), { stream: true })
@@ -36,5 +36,5 @@ export async function readPieceAt(path: string, index: number): Promise<string> 
   const { buffer, bytesRead } = await file.read(Buffer.alloc(2 * pieceBytes), {
     position: index * pieceBytes,
   })
-  return new TextDecoder(fileEncoding(mark.buffer)).decode(buffer.subarray(0, bytesRead))
+  return fileDecoder(mark.buffer).decode(buffer.subarray(0, bytesRead))
 }

@@ -2,6 +2,8 @@
 //
 // Nobody can read a stored secret to check it. So a line is an error if a part of it would be lost or damaged, and gets
 // a warning if it may be meant in another way. Neither quotes the file, because any part of it may be a secret.
+//
+// `parseEnv` alone would not do: without a word, it cuts `A=x#y` at the `#`, and `A="{\"id\":7}"` at the second quote.
 
 import { parseEnv } from 'node:util'
 import { Fault } from '../../../base/fault.ts'

@@ -171,7 +171,7 @@ volumes: { data: }`
 test('variables come from the shell, from .env and from env_file, in all forms', () => {
   const files = {
     '.env': [
-      '\ufeffSTAGE=live # a comment',
+      'STAGE=live # a comment',
       'COLOUR=red',
       'export QUOTED="a \\"b\\"\\n$STAGE \\$STAGE" # more',
       "LITERAL='$STAGE\r\nsecond line'",

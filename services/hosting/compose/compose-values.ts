@@ -49,7 +49,10 @@ export function definedPairs(pairs: Iterable<readonly [string, string | undefine
   >
 }
 
-/** Splits a text as a shell does it, but without variables. Returns undefined if a quote is not closed. */
+/**
+ * Splits a command as Compose does it. Unlike in a shell and in shlex, a backslash escapes any character within double
+ * quotes, and `\n` is a line break. Returns undefined if a quote is not closed.
+ */
 export function wordsOf(text: string): string[] | undefined {
   const words: string[] = []
   let word: string | undefined

@@ -40,7 +40,7 @@ export class Interpolation {
   readFile(text: string, fileName: string, outer: Variables, isRaw = false): Map<string, string> {
     const own = new Map<string, string>()
     const lookUp: LookUp = name => outer.get(name) ?? own.get(name)
-    const source = text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n')
+    const source = text.replace(/\r\n?/g, '\n')
     const head = /[ \t]*(?:#.*|(?:export[ \t]+)?([\w.[\]-]+)[ \t]*(?:([=:])[ \t]*)?)?/y
     const value = isRaw ? /()()(.*)/y : /(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\'|[^'])*)'|(?!["'])(.*))(.*)/y
     const placeOf = (at: number) => `${fileName}, line ${source.slice(0, at).split('\n').length}`

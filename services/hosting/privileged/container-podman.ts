@@ -18,7 +18,7 @@ import { promisify } from 'node:util'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
-import { shellLine } from '../../../base/io/shell.ts'
+import { typedLine } from '../../../base/io/shell.ts'
 import type { CommandResponse } from '../api.ts'
 import type { Command } from '../engine.ts'
 import { limitBytes } from '../io/limit-bytes.ts'
@@ -238,7 +238,7 @@ export class Podman {
     const args = [...this.#options, 'exec', ...options, container, ...command]
     if (!hasTerminal || size === undefined) return spawn('podman', args, place)
     // Podman takes the size from its own terminal, which `script` provides.
-    const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${shellLine(args)}`
+    const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${typedLine(args)}`
     return spawn('script', ['--quiet', '--flush', '--return', '--command', line, '/dev/null'], place)
   }
 

@@ -1,0 +1,15 @@
+// Durations of the command line: `30s`, `5min`, `1.5h`, `1d`.
+
+import { InvalidArgumentError } from 'commander'
+import { parseQuantity } from '../../base/text/units.ts'
+
+/** About 2,700 years, so that a date this far ahead is still valid. */
+const secondsMax = 1_000_000 * 86_400
+
+/** Accepts whole seconds. The unit is required, because the name of a flag does not imply one. */
+export function durationMs(text: string): number {
+  const seconds = /\D$/.test(text) && parseQuantity(text, 's')
+  if (!seconds || seconds > secondsMax)
+    throw new InvalidArgumentError('It must be a duration such as 30s, 10m, 2h or 1d.')
+  return 1000 * seconds
+}
