@@ -84,7 +84,7 @@ test('`inxt help` lists all commands, or describes one', () => {
     })
   const all = help('all').stdout
   const unlisted = commands.map(({ path }) => path.join(' ')).filter(name => !all.includes(`\n  ${name}  `))
-  assert.deepEqual(unlisted, ['network convert', 'edge runtime'])
+  assert.deepEqual(unlisted, ['edge runtime'])
   assert.match(help('edge', 'runtime').stdout, /^Usage: inxt edge runtime /)
   const sectionOf = (name: string) => all.split('\n\n').find(section => section.includes(`\n  ${name}  `))!
   assert.match(sectionOf('edge restore'), /^Backups:/)

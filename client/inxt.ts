@@ -203,8 +203,6 @@ export const listDevices = lazy(devices, 'listDevices')
 export const revokeDevice = lazy(devices, 'revokeDevice')
 export const setRole = lazy(team, 'setRole')
 export const assignSite = lazy(() => import('./team/assign-site.ts'), 'assignSite')
-export const convertNetwork = lazy(() => import('./team/convert.ts'), 'convertNetwork')
-export const requireKeys = lazy(() => import('./team/require-keys.ts'), 'requireKeys')
 export const listChanges = lazy(team, 'listChanges')
 const removal = () => import('./team/removal-requests.ts')
 export const previewRemoval = lazy(removal, 'previewRemoval')
@@ -225,7 +223,6 @@ export type { KeyFilter, KeyList } from './keys/list-keys.ts'
 export type { NewKey } from './keys/new-key.ts'
 export type { RevokedKey } from './keys/revoke-key.ts'
 export type { AssignedSite, AssignRequest } from './team/assign-site.ts'
-export type { ConvertedNetwork, ConvertRequest } from './team/convert.ts'
 export type {
   CreatedDeviceLink,
   DeviceLinkRequest,
@@ -237,7 +234,6 @@ export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
 export type { KnownSecrets } from './team/known-secrets.ts'
 export type {
-  OwnerRemoval,
   Removal,
   RemovalRequest,
   RemovedMember,
@@ -509,11 +505,5 @@ export type { CheckedReceipt } from './publish/receipts.ts'
 // ## Contracts of an open network
 
 export const deployContracts = lazy(() => import('./contracts/deploy-contracts.ts'), 'deployContracts')
-export const addTeamContract = lazy(() => import('./contracts/add-contract.ts'), 'addTeamContract')
-export const replacePaymentContract = lazy(
-  () => import('./contracts/add-contract.ts'),
-  'replacePaymentContract',
-)
-export type { ChangedDeployment } from './contracts/add-contract.ts'
 export type { ContractsPlan, Deployment, DeploymentRequest } from './contracts/deploy-contracts.ts'
 export type { DeploymentTarget } from './contracts/deployment-target.ts'

@@ -217,7 +217,6 @@ function createPeers({ network, content, reputation, clients, countries }: BaseP
     countryOf: peer => countries().get(peer),
     scoreOf: peer => reputation.of(peer).score,
     isExcluded: peer => reputation.of(peer).excluded,
-    hasSentVerifiedData: peer => reputation.of(peer).evidence.some(({ kind }) => kind === 'verified-data'),
     draws: reputation.draws,
     channel: overlay.channel,
     sign: overlay.sign,

@@ -13,6 +13,7 @@ import { type Fault, isFault, withoutFault } from '../base/fault.ts'
 import { removeFromInventory } from '../base/io/file-inventory.ts'
 import { ignoreProxy } from '../base/io/https-proxy.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
+import { convertPrivateNetwork } from '../migrations/private-network.ts'
 import { identityFile, updateInventory } from '../services/backups/io/deleted-files.ts'
 import { watchCopy } from '../services/backups/io/watch-copy.ts'
 import { watchDamage } from '../services/backups/io/watch-damage.ts'
@@ -163,6 +164,7 @@ async function startParts(
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems)
+  convertPrivateNetwork(context, chain)
   closeInvitationsOfDevices(context, chain)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
   notify?.start()

@@ -306,15 +306,13 @@ test('members learn when each key was last accepted, and nobody else does', asyn
   await assert.rejects(ask(admin, keyUseRoot, 'eavesdropper'), /another network or holder/)
 })
 
-test('a key for previews learns only its own use in a network that requires keys', async () => {
+test('a key for previews learns only its own use', async () => {
   const edge = createEdge()
   const [other, previews] = [edge.newKey(['purge']), edge.newKey(['publish-previews'])]
   await edge.access.require(other.account, 'purge', 'shop')
   await edge.access.require(previews.account, 'publish-previews', 'shop')
   const keysFor = (account: string) => edge.access.usesFor(account).map(({ key }) => key)
   const both = [other.account, previews.account]
-  assert.deepEqual(keysFor(previews.account), both)
-  edge.change({ kind: 'keysRequired' })
   assert.deepEqual([keysFor(previews.account), keysFor(other.account)], [[previews.account], both])
 })
 
@@ -322,7 +320,6 @@ test('a member of one site does not learn when the keys of other sites are used'
   const edge = createEdge()
   const [own, other] = [edge.newKey(['purge']).account, accountOf(stranger)]
   edge.change({ kind: 'key', account: other, name: 'blog', sites: ['blog'], domains: [], scopes: ['purge'] })
-  edge.change({ kind: 'keysRequired' })
   await edge.access.require(own, 'purge', 'shop')
   await edge.access.require(other, 'purge', 'blog')
   const keysFor = (account: string) => edge.access.usesFor(account).map(({ key }) => key)

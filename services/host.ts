@@ -346,8 +346,6 @@ export interface Peers {
   scoreOf(peer: PeerId): number
   /** Whether the audits of other edges exclude this one. */
   isExcluded(peer: PeerId): boolean
-  /** Whether this edge got data from the peer that matched its hash. */
-  hasSentVerifiedData(peer: PeerId): boolean
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
   /** Encrypted, authenticated channel to the services of other edges. */

@@ -43,7 +43,7 @@ test('an error has the code of what happened, also from an edge of the last rele
     [publisherApi.logs, 403, refused, 'access/denied'],
     [publisherApi.setSecret, 403, refused, 'secret/refused'],
     [hostingApi.command, 403, refused, 'access/denied'],
-    [paymentApi.voucher, 403, refused, 'payment/refused'],
+    [paymentApi.statement, 403, refused, 'payment/refused'],
     [edgeApi.status, 507, '{"code":"store/full","what":"full"}', 'store/full'],
     [edgeApi.status, 403, '{"code":"of/later","what":"no"}', 'edge/failed'],
     [edgeApi.status, 502, '<html>', 'edge/failed'],

@@ -32,11 +32,10 @@ import { parsePrices } from '../registry-contract/payments/prices.ts'
 import { ContractOwners } from '../registry-contract/signed/contract-owners.ts'
 import { operatorKey } from '../services/chain/operator-key.ts'
 import { Billing, type Sender } from '../services/payments/billing.ts'
-import { VoucherExchange } from '../services/payments/earlier-releases/voucher-exchange.ts'
-import { createSender, openEdgeWallet } from '../services/payments/io/claim-sender.ts'
+import { createSender } from '../services/payments/io/claim-sender.ts'
 import { Ledger, openLedgerFile } from '../services/payments/io/ledger.ts'
 import { type CopyParts, LedgerCopies } from '../services/payments/io/ledger-copies.ts'
-import { type ReportParts, reportRoutes, signReport } from '../services/payments/report-routes.ts'
+import { reportRoutes } from '../services/payments/report-routes.ts'
 import { statementRoute } from '../services/payments/statement-route.ts'
 import { openUsageStore, type UsageStore } from '../services/usage/io/usage-store.ts'
 import { serveRoutes } from './serve-routes.ts'
@@ -86,7 +85,6 @@ export class PaymentNetwork implements AsyncDisposable {
       billing.count(this.now - 3600)
       await billing.settle(this.now)
     }
-    for (const { vouchers } of edges) await vouchers?.step()
   }
 
   nodeOf(label: string): string {
@@ -154,9 +152,7 @@ export class BillingEdge {
   usage!: UsageStore
   ledger!: Ledger
   billing!: Billing
-  vouchers: VoucherExchange | undefined
   registration!: EdgeEntry
-  #reports!: ReportParts
 
   constructor(network: PaymentNetwork, node: TestEdge, wallet: Wallet, account: number) {
     this.#network = network
@@ -190,17 +186,13 @@ export class BillingEdge {
       ledger: async () => this.ledger,
       isOperator: account => account === wallet.address,
     })
-    this.#reports = {
+    const reports = reportRoutes({
       contracts,
       prices,
       now: () => this.#network.now,
-      entryOf: (key = peerKey) => edges.find(edge => edge.peerKey === key)?.registration,
-      steadyNow: Date.now,
+      entry: () => this.registration,
       sign: node.identity.sign,
-      vouchers: () => this.vouchers,
-      onReport() {},
-    }
-    const reports = reportRoutes(this.#reports)
+    })
     const why = serve(edgeApi.why, () => explanationOf(edges))
     await serveRoutes(
       { ...statement, ...reports, ...why },
@@ -271,26 +263,6 @@ export class BillingEdge {
       passesAudits: () => !this.isExcluded,
     })
     this.billing.count(network.now)
-    const registered = () => network.edges.map(({ registration }) => registration)
-    this.vouchers =
-      contracts.voucherContract === undefined
-        ? undefined
-        : new VoucherExchange({
-            peerKey,
-            contracts,
-            database,
-            usage: this.usage,
-            log,
-            sender,
-            ownerOf,
-            registered,
-            now: () => network.now,
-            neighbours: () =>
-              registered().flatMap(edge => (edge.peerKey === peerKey ? [] : { ...edge, isVerified: true })),
-            signReport: facts => signReport(this.#reports, facts),
-            openWallet: () => openEdgeWallet({ settings, folder }, sending, chain.rpc),
-          })
-    await this.vouchers?.step()
   }
 
   stop(): void {

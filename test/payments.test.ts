@@ -34,13 +34,13 @@ import { createDashboard } from '../dashboard/server/dashboard-api.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../registry-contract/io/chain-endpoint.ts'
-import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import { claimCall, claimOf } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { createPayment, inxtOf as inxtIn } from '../registry-contract/io/wallet/pay-with-permit.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../registry-contract/io/wallet/powers.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { total } from '../registry-contract/payments/bills.ts'
 import { fundedUntil } from '../registry-contract/payments/funds.ts'
-import { billsOn, termsCall } from '../registry-contract/payments/io/payment-contract.ts'
+import { accountInterface, billsOn, termsCall } from '../registry-contract/payments/io/payment-contract.ts'
 import { pricesToJson } from '../registry-contract/payments/prices.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { requireNotWithdrawn } from '../services/chain/io/withdrawal-mark.ts'
@@ -396,13 +396,13 @@ describe('payments', () => {
 
   test('an endpoint cannot hide the bills of an account without a name from the operator', async () => {
     await freshEdges()
-    const owner = await customer('sold')
+    const owner = await customer('resold')
     const payer = owner.address.toLowerCase()
     await network.endPeriod(edges)
-    edges[0].serve('sold', 2)
+    edges[0].serve('resold', 2)
     await network.endPeriod(edges)
     await inxt('earnings', 'claim', ...onEdge(edges[0].folder), '--yes')
-    await network.transferName('sold', owner, await newOwner())
+    await network.transferName('resold', owner, await newOwner())
     const contracts = [network.contracts.accounts, network.contracts.payments].map(one => one.toLowerCase())
     let isHiding = false
     const isHidden = ({ address, topics }: { address: string; topics: string[] }) =>
@@ -508,16 +508,9 @@ describe('payments', () => {
     assert.deepEqual([overview.dailyMaxWei, overview.withdrawal?.wei], [`${2n * one}`, `${(3n * one) / 2n}`])
     assert.doesNotMatch(await client.get('/spending.csv'), /shop/)
     assert.equal(overview.warnsFrom, overview.fundedUntil! - 7 * 86_400_000)
-    const [{ day, site, service, wei }] = overview.spending as [AccountOverview['spending'][number]]
-    const row = `/receipts?address=${owner.address}&day=${day}&service=${service}`
-    const [receipt] = JSON.parse(await client.get(`${row}&site=${site}`))
-    assert.deepEqual([receipt.edge, receipt.wei], [edges[1].address, wei])
-    await assert.rejects(client.get(`${row}&site=shop`), /The usage of a site is private/)
+    const [{ wei }] = overview.spending as [AccountOverview['spending'][number]]
     const billed = JSON.parse(await client.get(`/earnings?edge=${edges[1].address}`)) as EarningsOverview
-    assert.deepEqual(
-      [billed.days, billed.dueWei, billed.monthWei],
-      [overview.spending, null, `${120n * BigInt(wei)}`],
-    )
+    assert.deepEqual([billed.days, billed.monthWei], [overview.spending, `${120n * BigInt(wei)}`])
     const page = new PublicNetwork({ ...network.chain, suffix: 'inxt', askAny: assert.fail })
     assert.deepEqual((await page.payments.account(owner.address, network.now)).spending, overview.spending)
 
@@ -566,16 +559,14 @@ describe('payments', () => {
     await assert.rejects(callEdge(plain, paymentApi.statement, { body }), /needs the encrypted channel/)
     const { reports } = await callEdge(plain, paymentApi.reports, { query: { until: network.now } })
     assert.deepEqual(
-      reports.map(report => checkReport(report).uses),
-      [[]],
+      reports.map(report => [checkReport(report).peerKey, (report as { uses: unknown }).uses]),
+      [[edges[0].peerKey, []]],
     )
   })
 
-  test('deposits, stakes and earnings of release 42b76520 survive the change of the contract', async () => {
+  test('under the payment contract of release 42b76520, an owner can only withdraw the deposit', async () => {
     const { chain } = network
-    const [edge, approver] = edges
     const [governor, owner] = [await chain.wallet(deployerAccount), await newOwner('veteran')]
-    const rider = await newOwner('rider')
     const fixture = new URL('../registry-contract/test/released-payments.json.gz', import.meta.url)
     const released = JSON.parse(gunzipSync(await readFile(fixture)).toString())
     const create = async (name: string, values: unknown[]) => {
@@ -600,124 +591,30 @@ describe('payments', () => {
     await mkdir(folder)
     const addresses: Addresses = { ...rest, contracts: { ...contracts, PaymentAccounts, EdgePayments } }
     await writeFile(file, JSON.stringify(addresses))
-    const on = async (account: number) => [...(await as(account)), '--addresses', file]
-    const { approvers } = await inxt('account', 'deposit', '300', ...(await on(owner.account)), '--yes')
-    assert.deepEqual(approvers, {
-      needed: 2,
-      keys: edges
-        .slice(0, 3)
-        .map(({ wallet }) => wallet.address)
-        .sort(),
-    })
-    for (const one of edges) await one.loseDisk()
-    for (const one of edges) await one.start({ addresses })
-    /** Lets each edge earn 0.5 INXT, and returns the start of the period. */
-    const servePeriod = async (): Promise<number> => {
-      for (const one of edges) one.serve('veteran', 50)
-      await network.endPeriod(edges)
-      return network.now - 3600 - periodS
-    }
-    edge.serve('rider', 10)
-    const first = await servePeriod()
-    await edge.billing.checkCredit(network.now, one / 100n)
-    assert.deepEqual(
-      [
-        edge.billing.causeOfRefusal('veteran', owner.address),
-        edge.billing.causeOfRefusal('rider', rider.address),
-      ],
-      [undefined, 'balance'],
+    const options = [...(await as(owner.account)), '--addresses', file]
+    const payment = createPayment({ wallet: owner, token })
+    const deposit = accountInterface.encodeFunctionData('deposit', [owner.address, 300n * one])
+    await payment.pay(
+      { address: PaymentAccounts.address, calls: accountInterface },
+      [deposit],
+      async () => 300n * one,
     )
-    const second = await servePeriod()
-
-    const payee = edge.wallet.address
-    const askFor = (amount: bigint, start = first) => {
-      const voucher = {
-        entry: edge.entry,
-        payee,
-        start,
-        end: start + periodS,
-        bills: [{ payer: owner.address, amount: `${amount}` }],
-      }
-      return callEdge(approver.registration, paymentApi.voucher, { body: { peerKey: edge.peerKey, voucher } })
-    }
-    await askFor(one / 2n)
-    for (const [amount, start] of [
-      [0n, first],
-      [one, first],
-      [one / 2n, second],
-    ] as const)
-      await assert.rejects(askFor(amount, start), /other unpaid amounts/, 'nobody erases or raises earnings')
-    await using dashboard = dashboardOn({ ...(await network.optionsOf(owner.account)), addresses: file })
-    const client = createDashboardClient(dashboard)
-    const shown = JSON.parse(await client.get(`/earnings?edge=${edge.address}`)) as EarningsOverview
-    near(inxtOf(shown.dueWei!), 1 + 1.5 / 280)
-    assert.deepEqual(
-      [shown.seen, shown.verified],
-      [
-        { periods: 1, of: 1 },
-        { by: 3, of: 3 },
-      ],
-    )
-    const [{ day }] = JSON.parse(await client.get('/account')).spending
-    const [receipt] = JSON.parse(
-      await client.get(`/receipts?day=${day}&site=veteran&service=traffic&edge=${edge.address}`),
-    )
-    assert.ok(receipt.isConfirmed && (await (await fetch(receipt.url)).text()).includes('veteran'))
-    const claim = ['earnings', 'claim', ...onEdge(edge.folder, file), '--yes', '--no-bonus']
-    const [voucher] = await inxt(...claim)
-    assert.deepEqual(
-      [voucher.earnedWei, voucher.approvers, voucher.uses[0].isConfirmed],
-      [`${one / 2n}`, approvers, true],
-    )
-    const [verified] = await inxt('earnings', 'verify', ...noWallet(file))
-    assert.deepEqual([verified.claimed, verified.recomputed], [`${one / 2n}`, `${one / 2n}`])
-    const operator = await chain.operator(0)
-    const { stake } = await operator.edgeState(edge.peerKey)
-
-    const { rpc, wallet } = await network.optionsOf(deployerAccount)
-    const replace = [
-      'deploy',
-      '--replace-payments',
-      '--rpc',
-      rpc,
-      '--out',
-      folder,
-      '--wallet',
-      wallet,
-      '--yes',
-    ]
-    const successor = (await inxt(...replace)).contracts.EdgePayments.address
-    assert.match((await commands.run(replace)).stderr, /does not collect yet/)
-    await inxt('powers', 'grant', 'collector', successor, ...(await on(deployerAccount)), '--yes')
-    await inxt('powers', 'revoke', 'collector', collector, ...(await on(deployerAccount)), '--yes')
-    const replaced = (await readAddresses(file))!
-    const paidSpans = async () =>
-      (
-        await billsOn({ rpc: chain.rpc, addresses: replaced, payers: async () => [] }, { entry: edge.entry })
-      ).map(({ start }) => start)
-    for (const one of edges) await one.start({ addresses: replaced })
-    await network.advance(116)
-    for (let i = 0; i < 2; i++) await network.endPeriod(edges)
-    assert.deepEqual(
-      await paidSpans(),
-      [first, second],
-      'the edge collects before the end, without terms of the owner',
-    )
-
-    const last = await servePeriod()
-    await network.advance(1)
-    await network.endPeriod(edges)
-    await assert.rejects(askFor(one / 2n, last), /does not accept vouchers/)
-    const { reports, withheld } = await callEdge(edge.registration, paymentApi.reports, {
-      query: { until: network.now },
-    })
-    assert.deepEqual([reports.flatMap(report => checkReport(report).uses), typeof withheld], [[], 'string'])
-    assert.deepEqual(await inxt(...claim), [])
-    const { balanceWei } = await inxt('account', 'allow', edge.address, ...(await on(owner.account)), '--yes')
-    near(inxtOf(balanceWei), 300 - (4 * (1 + 1.5 / 280) - 0.5 / 280))
-    const [bill] = await inxt(...claim)
-    assert.deepEqual([bill.earnedWei, await paidSpans()], [`${one / 2n}`, [first, second, last]])
-    assert.equal((await operator.edgeState(edge.peerKey)).stake, stake)
+    assert.equal((await inxt('account', 'show', ...options)).balanceWei, `${300n * one}`)
+    await edges[0].start()
+    for (const words of [
+      ['account', 'deposit', '1', ...options, '--yes'],
+      ['account', 'set', '--daily-max', '1', ...options, '--yes'],
+      ['account', 'allow', ...options, '--yes'],
+      ['account', 'review', ...options],
+      ['earnings', 'claim', ...onEdge(edges[0].folder, file), '--yes'],
+      ['earnings', 'verify', ...noWallet(file)],
+    ])
+      assert.match((await commands.run(words)).stderr, /too old for payments to edges/, words.join(' '))
+    const before = await inxtIn(owner, token, owner.address)
+    await inxt('account', 'withdraw', ...options, '--yes')
+    await network.advance(29)
+    assert.equal((await inxt('account', 'withdraw', ...options, '--yes')).balanceWei, '0')
+    assert.equal((await inxtIn(owner, token, owner.address)) - before, 300n * one)
   })
 
   test('doctor fails if an edge with prices has no ETH to collect them', async () => {

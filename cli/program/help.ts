@@ -50,8 +50,8 @@ More:
 export const isRunnable = (command: Command): boolean =>
   command.commands.length === 0 || command.options.length > 0
 
-/** Left out of `help all`: systemd runs the first, and only networks of release 0.3.0 need the second. */
-const unlistedCommands = ['edge runtime', 'network convert']
+/** Left out of `help all`: only systemd runs it. */
+const unlistedCommands = ['edge runtime']
 
 const backups = 'Backups:'
 const openNetworks = 'Open networks:'

@@ -129,8 +129,6 @@ function addDeployment(network: Command): void {
     .option('--large-purchase <eth>', 'purchases above this get the larger bonus', wholeNumber)
     .option('--faucet <url>', 'address of the faucet of a test network, for its profile')
     .option('--replace', 'create new contracts even if the network is deployed', false)
-    .option('--replace-payments', 'create only a new payment contract for the deployed network', false)
-    .option('--add-teams', 'create only the contract for teams, which networks of release 0.3.0 lack', false)
     .option(...yesOption)
     .action(async options => (await import('../commands/contracts/deploy.ts')).deploy(options))
 }

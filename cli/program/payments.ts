@@ -29,12 +29,10 @@ export function addPayments(program: Command): void {
     .action(async (address, options) => (await accounts()).accountShow(address, options))
 
   const rules = (command: Command): Command =>
-    spendingFunds(command)
-      .option(
-        '--daily-max <inxt>',
-        'maximum that all edges together may bill per day (default: a 30th of the deposit)',
-      )
-      .option('--approvers <addresses>', 'edges that sign bills for the payment contract of release 0.2.0')
+    spendingFunds(command).option(
+      '--daily-max <inxt>',
+      'maximum that all edges together may bill per day (default: a 30th of the deposit)',
+    )
 
   example(rules(account.command('deposit')), 'inxt account deposit 100')
     .description('add INXT to your account; the first deposit also chooses edges and accepts your names')
@@ -70,10 +68,6 @@ export function addPayments(program: Command): void {
       '--score-min <score>',
       'lowest reputation of a chosen edge, from 0 to 1',
       `${defaultPolicy.scoreMin}`,
-    )
-    .option(
-      '--no-arrears',
-      'do not pay for unpaid periods from before the network replaced its payment contract',
     )
     .action(async (edges, options) => (await accounts()).accountAllow(edges, options))
 

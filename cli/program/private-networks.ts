@@ -142,7 +142,6 @@ export function addPrivateNetworks(network: Command): void {
       '--found-anew',
       'create an empty network, even if the parent zone delegates to the edges of another',
     )
-    .option('--no-require-keys', 'admit commands of release 0.4.0; anybody can then read members and history')
   example(
     onOpenChain(settingUp(create)),
     'sudo inxt network create --domain cdn.example.org --email ops@example.org',
@@ -277,7 +276,7 @@ function addTeamCommands(network: Command): void {
     .description('remove a person or an edge; sites and domains stay, and its keys are revoked')
     .argument(...member)
     .option('--keep-keys', 'make the keys and API tokens that the member created yours')
-    .option('--names-to <member>', 'member who gets the sites; required for an owner before a conversion')
+    .option('--names-to <member>', 'publisher who gets the sites of the member')
     .option('--stop-transfers', 'continue even if zone transfers use a key that the member created')
     .option('--discard-copies', 'remove an edge even if no other one stores some versions of sites')
     .option(...yes)
@@ -299,18 +298,5 @@ function addTeamCommands(network: Command): void {
     .option('--limit <count>', 'number of changes', wholeNumber, 30)
     .action(async (subject, options) =>
       (await import('../commands/network/history.ts')).networkHistory(subject, options),
-    )
-
-  example(asOwnEdge(network.command('convert')), 'sudo inxt network convert --administrator ada@laptop')
-    .description('on the sequencer: convert a network created by release 0.3.0 into a team')
-    .option(...repeatable('--administrator <member>', 'member who becomes an administrator'))
-    .option(...yes)
-    .action(async options => (await import('../commands/network/convert.ts')).networkConvert(options))
-
-  example(administering(network.command('require-keys')), 'inxt network require-keys')
-    .description('hide members, history, sites, zones and images from non-members, as a new network does')
-    .option(...yes)
-    .action(async options =>
-      (await import('../commands/network/require-keys.ts')).networkRequireKeys(options),
     )
 }

@@ -31,12 +31,12 @@ export async function checkPayments(chain: OpenChain, site: string | undefined):
       : await ownAddress(chain).catch(withoutFault)
     if (!payer) return notApplicable
     const account = await OwnerAccount.read(chain, payer.toLowerCase())
-    const { names, edges, takesVouchers, funds } = await overviewOf(account)
+    const { names, edges, funds } = await overviewOf(account)
     const sites = site ? [site] : (names?.map(({ name }) => name) ?? [])
     const refusals = (await findRefusals(chain, sites, edges))
       .filter(needsAttention)
       .map(({ isTotal, what, hint }) => (isTotal ? visitorsFail : warning)('payment', what, hint))
-    const isPaying = funds.dailyMax > 0n && names?.length !== 0 && (takesVouchers || edges.length > 0)
+    const isPaying = funds.dailyMax > 0n && names?.length !== 0 && edges.length > 0
     const gone = (await paidEdgeFindings(account)).map(({ what, hint }) => warning('paid edges', what, hint))
     return orElse([...refusals, ...gone, ...(isPaying ? [await checkBalance(account)] : [])], nothingFound)
   } catch (error) {

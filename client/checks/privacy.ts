@@ -12,6 +12,6 @@ export async function checkPrivacy({ rpc, addresses }: OpenChain): Promise<Check
   const access = await readAccess(rpc).catch(withoutFault)
   if (access === undefined) return [notChecked('privacy', 'the chain does not answer')]
   if (access !== 'public') return [ok('privacy', `${subjects} need a key`)]
-  const hint = 'Upgrade all edges and commands, and then run `inxt network require-keys`.'
+  const hint = 'Upgrade all edges.'
   return [warning('privacy', `anybody can read ${subjects}`, hint)]
 }

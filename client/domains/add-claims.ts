@@ -15,6 +15,7 @@ import { deniedByTeam } from '../access/rights.ts'
 import { ownSites } from '../names/own-sites.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf, type SignedRequest } from '../operations/signed-request.ts'
+import { requireRoster } from '../team/members.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { consentToExpenses, sendWithConsent } from '../wallet/cost-consent.ts'
 import { askParent } from './ask-parent.ts'
@@ -65,15 +66,7 @@ export class ClaimAdder {
     if (chain.addresses.builtIn === undefined) {
       return site === undefined ? lastingName(chain, this.wallet.address) : labelOf(site)
     }
-    if (this.team?.rosterOf() === undefined) {
-      const hint =
-        'Upgrade the edges, and run `inxt network convert` on the sequencer. Or use `inxt domain claim`.'
-      throw new Fault(
-        'input/invalid',
-        'only a team can add domains, and the network has no roles and keys yet',
-        { hint },
-      )
-    }
+    requireRoster(this.team)
     if (site !== undefined) throw new Fault('input/invalid', '--for is for open networks')
     return undefined
   }

@@ -7,17 +7,15 @@ import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import {
   claimCall,
   claimOf,
-  inheritedClaimCall,
   releaseCall,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { callAsTeam } from '../../registry-contract/io/wallet/team-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
-import { holderOf } from '../../registry-contract/names/team.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { heldClaim, ownClaims } from './held-claim.ts'
+import { ownClaims } from './held-claim.ts'
 import { keepZoneOf } from './keep-records.ts'
 import { teamOf } from './open-zone.ts'
 
@@ -62,9 +60,7 @@ export async function planClaim(
   const before = existing?.claim
   if (before?.site === claim.site) return { claim, label, before, call: undefined }
   if (existing !== undefined) await keepZoneOf(existing, chain, wallet, request.network)
-  const call = existing?.isInherited
-    ? inheritedClaimCall(addresses, claim, claim.site)
-    : callOf(chain, claimant, wallet, claimCall(addresses, claim))
+  const call = callOf(chain, claimant, wallet, claimCall(addresses, claim))
   return { claim, label, before, call }
 }
 
@@ -79,7 +75,7 @@ function callOf({ addresses }: OpenChain, claimant: string, wallet: Wallet, call
   return addresses.builtIn || claimant === wallet.address ? call : callAsTeam(claimant, call)
 }
 
-/** Fault access/denied if the account made a claim that another one has inherited. */
+/** Returns the claim of the account, or of its team. Faults of the chain. */
 export async function ownClaim(chain: OpenChain, domain: string, account: string, claimant?: string) {
   const claims = (await listClaims(chain, domain)).filter(
     ({ claim }) => claim.owner === (claimant ?? claim.owner),
@@ -87,16 +83,7 @@ export async function ownClaim(chain: OpenChain, domain: string, account: string
   const own = await ownClaims(chain, claims, account)
   // The sequencer makes the same choice.
   const first = own.find(({ claim }) => claim.owner === account) ?? own[0]
-  if (
-    first !== undefined &&
-    (await teamOf(chain, first.claim.owner)).rosterOf(first.claim.owner) !== undefined
-  )
-    return { ...first, isOfTeam: true, isInherited: false }
-  const held = await heldClaim(chain, own, account, chain.edges)
-  if (held !== undefined) return { ...held, isOfTeam: false, isInherited: held.claim.holders !== undefined }
-  const passed = claims.find(({ claim }) => claim.owner === account)
-  if (passed === undefined) return undefined
-  throw new Fault('access/denied', `${holderOf(passed.claim)} has inherited your claim to ${domain}`, {
-    hint: 'Only that member can move or release it.',
-  })
+  if (first === undefined) return undefined
+  const { owner } = first.claim
+  return { ...first, isOfTeam: (await teamOf(chain, owner)).rosterOf(owner) !== undefined }
 }

@@ -3,10 +3,7 @@
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/confirm-contracts.ts'
-import {
-  inheritedClaimCall,
-  requireDomain,
-} from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -100,9 +97,7 @@ async function planRelease(
   if (existing === undefined) return undefined
   const outage = await readOutage(existing, request.network, request.force)
   if (!request.dropMx) await requireMailMoved(existing, chain, request.network)
-  const call = existing.isInherited
-    ? inheritedClaimCall(chain.addresses, existing.claim)
-    : releaseCallOf(chain, wallet, existing.claim)
+  const call = releaseCallOf(chain, wallet, existing.claim)
   const send = async (): Promise<DomainRelease> => {
     const { transaction } = await sendWithConsent(request, wallet, `release ${domain}`, call)
     return { domain, payer: wallet.address, transaction, isOfTeam: existing.isOfTeam }

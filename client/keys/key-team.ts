@@ -15,6 +15,7 @@ import { type AppliedChange, confirmAtEdges } from '../access/await-access-chang
 import { deniedByTeam } from '../access/rights.ts'
 import { namesHeldBy } from '../edges/account-lists.ts'
 import { createSteps, type OnProgress } from '../operations/progress.ts'
+import { requireRoster } from '../team/members.ts'
 import { findTeam, usualTeam } from '../team/open-teams.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -76,14 +77,11 @@ export async function requireKeyTeam(session: KeySession, site?: string): Promis
   const found = await findKeyTeam(session, site)
   if (found !== undefined) return found
   const { suffix, builtIn } = session.chain.addresses
+  if (builtIn !== undefined) requireRoster(undefined)
   const instead = '`inxt key deploy new SITE` creates a key that publishes one site.'
-  const alone =
-    site === undefined || builtIn ? `in ${suffix} your names belong to you alone` : `no team owns ${site}`
-  const first = builtIn
-    ? '`inxt network convert` on the sequencer'
-    : '`inxt team create` and `inxt team move`'
+  const alone = site === undefined ? `in ${suffix} your names belong to you alone` : `no team owns ${site}`
   throw new Fault('input/invalid', `keys belong to a team, and ${alone}`, {
-    hint: `Run ${first}. Until then, ${instead}`,
+    hint: `Run \`inxt team create\` and \`inxt team move\`. Until then, ${instead}`,
   })
 }
 

@@ -31,21 +31,14 @@ export async function overviewOf(account: OwnerAccount): Promise<AccountState> {
 }
 
 function warningsOf(
-  { funds, contracts, takesVouchers }: OwnerAccount['state'],
+  { funds, contracts }: OwnerAccount['state'],
   { names, edges }: Pick<AccountState, 'names' | 'edges'>,
 ): string[] {
+  if (!contracts.hasTerms) return ['The contracts of this network are too old for payments to edges.']
   const unaccepted = names?.flatMap(({ name, isAccepted }) => (isAccepted ? [] : name)) ?? []
   const warnings = isLow(funds) ? ['The account is low. Add INXT with `inxt account deposit`.'] : []
-  if (takesVouchers)
-    warnings.push(
-      'The network pays through its first contract, where a few dishonest edges can take the daily maximum.',
-    )
-  else if (!contracts.hasTerms)
-    warnings.push('The network has replaced its payment contract. Add its new profile.')
-  if (!contracts.hasTerms) return warnings
-  const when = takesVouchers ? ' when that contract ends' : ''
   if (edges.length === 0)
-    warnings.push(`No edge may bill the account${when}. Choose edges with \`inxt account allow\`.`)
+    warnings.push('No edge may bill the account. Choose edges with `inxt account allow`.')
   else if (unaccepted.length > 0)
     warnings.push(`The account does not pay for ${unaccepted.join(', ')}. Use \`inxt account accept NAME\`.`)
   if (periodsPerDay * total(edges, ({ cap }) => cap) > funds.dailyMax)

@@ -17,8 +17,6 @@ import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
 export interface RulesRequest extends AccountRequest {
   /** Maximum that edges may bill per day, in 1e-18 INXT. */
   readonly dailyMax?: bigint | undefined
-  /** Accounts that sign bills, on a network that pays through its first contract. */
-  readonly approvers?: readonly string[] | undefined
 }
 
 type Allowance = Parameters<OwnerAccount['allow']>[0]
@@ -63,18 +61,14 @@ export async function readAccount(
 
 /** Adds `amount`, in 1e-18 INXT, to the account. Faults: input/invalid, wallet/*, chain/*. */
 export function deposit(request: RulesRequest & { readonly amount: bigint }): Promise<ChangedAccount> {
-  return change(
-    request,
-    account => account.deposit(request.amount, request.dailyMax, approversIn(account, request)),
-    'balance',
-  )
+  return change(request, account => account.deposit(request.amount, request.dailyMax), 'balance')
 }
 
-/** Changes the daily maximum or the approvers. Faults as `deposit`. */
+/** Changes the daily maximum. Faults as `deposit`. */
 export function setAccountRules(request: RulesRequest): Promise<ChangedAccount> {
   return change(
     request,
-    account => account.setRules(request.dailyMax, approversIn(account, request)),
+    account => (request.dailyMax === undefined ? [] : account.setDailyMax(request.dailyMax)),
     'daily-max',
   )
 }
@@ -152,12 +146,4 @@ function change(request: AccountRequest, plan: AccountPlan, ends?: UnpaidCause):
     const remaining = ends ? await refusalWarnings(chain, state, ends) : []
     return { ...state, warnings: [...state.warnings, ...debts, ...remaining], transaction }
   })
-}
-
-function approversIn({ state }: OwnerAccount, { approvers, onWarning }: RulesRequest): string[] | undefined {
-  if (approvers !== undefined && !state.takesVouchers)
-    onWarning?.(
-      '--approvers has no effect on this network. `inxt account allow` names the edges that may bill.',
-    )
-  return approvers?.map(one => requireAddress(one.trim(), 'an address (--approvers)'))
 }

@@ -19,7 +19,7 @@ const headroom = 2n
 
 /** Without `named`, it covers the allowed edges that refuse a site. Faults of the edges and of the chain. */
 export async function coverUsage(account: OwnerAccount, named?: readonly string[]): Promise<AccountChange[]> {
-  account.requireTerms()
+  account.state.contracts.requireTerms()
   const { chain } = account
   const wallet = await chain.usedWallet()
   if (wallet.address !== account.state.payer)

@@ -1,12 +1,11 @@
 // What an edge has earned and was not paid yet, and its payment by hand.
 //
-// Both read the ledger in the edge's folder, so they also work while the edge is stopped. Under the contract of release
-// 0.2.0, they read the public reports of edges instead.
+// Both read the ledger in the edge's folder, so they also work while the edge is stopped.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
@@ -18,7 +17,7 @@ import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendSteps } from '../wallet/send-steps.ts'
-import { type Claim, collectsSomething, type Unpaid, unpaidByReports, unpaidOnTerms } from './claims.ts'
+import { type Claim, collectsSomething, type Unpaid, unpaidOf } from './claims.ts'
 import { newestTime } from './owner-account.ts'
 import { inBatches } from './paid-edges.ts'
 
@@ -35,17 +34,13 @@ export interface EarningsRequest extends SignedRequest {
 
 export interface Earnings extends Omit<Unpaid, 'claims'> {
   readonly peerKey: string
-  /** Whether the network still pays through its first contract. */
-  readonly takesVouchers: boolean
   /** Each claim takes one transaction. */
-  readonly claims: readonly Omit<Claim, 'prepare'>[]
+  readonly claims: readonly Omit<Claim, 'call'>[]
 }
 
 export interface CollectedEarnings {
   readonly before: Earnings
-  readonly collected: readonly (Omit<Claim, 'prepare'> & { readonly transaction: string })[]
-  /** Says for each voucher that stays unpaid why its approvers have refused it. */
-  readonly refusals: readonly string[]
+  readonly collected: readonly (Omit<Claim, 'call'> & { readonly transaction: string })[]
 }
 
 type EdgeEarnings = Omit<Earnings, 'claims'> & Unpaid
@@ -60,39 +55,28 @@ export async function readEarnings(request: EarningsRequest): Promise<Earnings> 
 export async function claimEarnings(request: EarningsRequest): Promise<CollectedEarnings> {
   await using chain = await openChainOf(request, request.network.edges)
   const unpaid = await readUnpaid(chain, request)
-  const { dues, takesVouchers } = unpaid
-  if (!takesVouchers && !(await new PaymentContracts(chain).isOpen()))
+  if (!(await new PaymentContracts(chain).isOpen()))
     throw new Fault('payment/refused', 'The payment contract in chain.addresses accepts no bills now.', {
-      hint:
-        'The network is changing its contract (docs/reference/earlier-releases.md). ' +
-        'The edge keeps its earnings for 90 days.',
+      hint: 'The network is changing its contract. The edge keeps its earnings for 90 days.',
     })
   const before = describe(unpaid)
   const worthwhile = unpaid.claims.filter(collectsSomething)
-  if (worthwhile.length === 0) return { before, collected: [], refusals: [] }
-  const missing = total(dues, ({ amount, payable }) => amount - payable)
-  const fate = takesVouchers
-    ? 'A claim forfeits that part: wait if they may be funded.'
-    : 'That part stays due.'
-  if (missing > 0n) request.onDetails?.([`Accounts cannot pay ${amountText(missing)} INXT now. ${fate}`])
+  if (worthwhile.length === 0) return { before, collected: [] }
+  const missing = total(unpaid.dues, ({ amount, payable }) => amount - payable)
+  if (missing > 0n)
+    request.onDetails?.([`Accounts cannot pay ${amountText(missing)} INXT now. That part stays due.`])
   const wallet = await chain.openWallet()
-  const { claims, refusals } = await prepareAll(worthwhile)
-  for (const why of refusals) request.onWarning?.(`One voucher is not collected: ${why}`)
-  const steps = claims.map(({ call, dues: paid }) => {
+  const steps = worthwhile.map(({ call, dues: paid }) => {
     const payable = total(paid, due => due.payable)
     return { what: `collect ${amountText(payable, 'down')} INXT`, call }
   })
   const receipts = await sendSteps(request, wallet, steps)
-  const collected = receipts.map(({ transaction }, i) => ({ ...describeClaim(claims[i]!), transaction }))
-  return { before, collected, refusals }
+  const collected = receipts.map(({ transaction }, i) => ({ dues: worthwhile[i]!.dues, transaction }))
+  return { before, collected }
 }
 
-function describe({ peerKey, takesVouchers, dues, uncovered, claims }: EdgeEarnings): Earnings {
-  return { peerKey, takesVouchers, dues, uncovered, claims: claims.map(describeClaim) }
-}
-
-function describeClaim({ dues, approvers }: Claim): Omit<Claim, 'prepare'> {
-  return { dues, ...(approvers && { approvers }) }
+function describe({ claims, ...earnings }: EdgeEarnings): Earnings {
+  return { ...earnings, claims: claims.map(({ dues }) => ({ dues })) }
 }
 
 async function readUnpaid(
@@ -101,6 +85,7 @@ async function readUnpaid(
 ): Promise<EdgeEarnings> {
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
   const contracts = new PaymentContracts(chain)
+  contracts.requireTerms()
   const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
   const registered = async () => (await listEdges(chain)).find(one => one.peerKey === peerKey)?.owner
   const entryOf = async (owner: string | undefined) => {
@@ -108,20 +93,12 @@ async function readUnpaid(
     if (edge?.entry) return edge
     throw new Fault('input/invalid', `This edge is not registered: ${peerKey}.`)
   }
-  if (await contracts.takesVouchers()) {
-    const unpaid = await unpaidByReports(chain, contracts, await entryOf(await registered()), {
-      ...time,
-      hasBonus,
-    })
-    return { ...unpaid, peerKey, takesVouchers: true }
-  }
   if (!existsSync(join(data, ledgerFile)))
     throw new Fault('config/unreadable', `${join(data, ledgerFile)}: there is no such file`, {
       hint: 'Start the edge. After a lost disk, it restores its ledger from other edges.',
     })
   using database = await openLedgerFile(data)
   const ledger = new Ledger(database, time.periodS)
-  ledger.importReports(peerKey)
   // The ledger comes first, because another edge could list its own entry with this key, and so get the earnings.
   const owner = given ?? ledger.owner
   const own = owner === undefined ? undefined : await contracts.entryOf(peerKey, owner)
@@ -129,20 +106,5 @@ async function readUnpaid(
   const all = await inBatches([...ledger.payers()], payer =>
     readDue({ ledger, contracts }, edge, payer, time, hasBonus),
   )
-  return { ...unpaidOnTerms(contracts, edge, all), peerKey, takesVouchers: false }
-}
-
-/** A voucher that its approvers refuse does not hold up the others. */
-async function prepareAll(claims: readonly Claim[]) {
-  const refusals: Fault[] = []
-  const prepared = []
-  for (const claim of claims)
-    try {
-      prepared.push({ ...claim, call: await claim.prepare() })
-    } catch (error) {
-      if (!isFault(error)) throw error
-      refusals.push(error)
-    }
-  if (prepared.length === 0) throw refusals[0]
-  return { claims: prepared, refusals: refusals.map(({ message }) => message) }
+  return { ...unpaidOf(contracts, edge, all), peerKey }
 }

@@ -12,7 +12,8 @@ export async function collectLastEarnings(request: EarningsRequest, hasPrices: b
     if (!isFault(error, 'config/unreadable') && !isFault(error, 'input/invalid')) throw error
     // A free edge needs neither a ledger nor a payment contract.
     if (!hasPrices) return undefined
-    throw stakeKept(`the earnings of this edge are unknown: ${error.message}`, 'Restore its data folder')
+    const remedy = error.code === 'config/unreadable' ? 'Restore its data folder' : 'Correct that'
+    throw stakeKept(`the earnings of this edge are unknown: ${error.message}`, remedy)
   })
   if (before === undefined || before.dues.length === 0) return 0n
   const { collected } = await claimEarnings(request)

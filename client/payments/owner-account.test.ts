@@ -5,7 +5,7 @@ import { OwnerAccount } from './owner-account.ts'
 
 test('many names are all accepted, in transactions that fit into a block', async () => {
   const chain = { addresses: { suffixNode: nodeOf('inxt') } }
-  const account: OwnerAccount = Reflect.construct(OwnerAccount, [chain, { contracts: { hasTerms: true } }])
+  const account: OwnerAccount = Reflect.construct(OwnerAccount, [chain, { contracts: { requireTerms() {} } }])
   account.names = async () => Array.from({ length: 450 }, (_, i) => ({ name: `site${i}`, isAccepted: false }))
   const calls = (await account.accept([])).map(change => change.calls)
   assert.deepEqual(

@@ -24,7 +24,7 @@ import {
   type Terms,
   termsCall,
 } from '../../registry-contract/payments/io/payment-contract.ts'
-import { type Approvers, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
+import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, priceNames, pricesText } from '../../registry-contract/payments/prices.ts'
 import { namesHeldBy } from '../edges/account-lists.ts'
 import { findDead } from '../edges/registry-from-edges.ts'
@@ -52,15 +52,12 @@ export interface EdgeChoice extends Partial<EdgePolicy> {
   readonly isKeeping?: boolean
   /** Billing cap per edge and period, in INXT wei. */
   readonly cap?: bigint | undefined
-  /** Whether an account of release 0.2.0 also pays its arrears from the former contract. Defaults to true. */
-  readonly hasArrears?: boolean
 }
 
 /** Minimum days that a deposit lasts, unless the owner sets another maximum. */
 const daysDefault = 30n
 /** Number of oldest edges that a policy examines, or ten per wanted edge if that is more. */
 const examinedMin = 200
-const approverCount = 3
 /** One transaction accepts at most this many names, so that its gas fits into a block. */
 const acceptedMax = 200
 
@@ -86,9 +83,6 @@ interface AccountState {
   readonly contracts: PaymentContracts
   readonly funds: Funds
   readonly terms: Terms | undefined
-  /** Signers for the contract of release 0.2.0, through which the account has paid `since` that second. */
-  readonly approvers: (Approvers & { readonly since: number }) | undefined
-  readonly takesVouchers: boolean
   readonly now: number
 }
 
@@ -99,18 +93,12 @@ export class OwnerAccount {
 
   static async read(chain: OpenChain, payer: string): Promise<OwnerAccount> {
     const contracts = new PaymentContracts(chain)
-    const [funds, terms, approvals, takesVouchers, now] = await Promise.all([
+    const [funds, terms, now] = await Promise.all([
       contracts.funds(payer),
       readTerms(chain.reader, contracts, payer),
-      contracts.approvals(payer),
-      contracts.takesVouchers(),
       newestTime(chain),
     ])
-    const approvers = approvals[0] && {
-      ...(await contracts.approvers(approvals[0].id)),
-      since: approvals.at(-1)!.from,
-    }
-    return new OwnerAccount(chain, { payer, contracts, funds, terms, approvers, takesVouchers, now })
+    return new OwnerAccount(chain, { payer, contracts, funds, terms, now })
   }
 
   private constructor(chain: OpenChain, state: AccountState) {
@@ -129,28 +117,21 @@ export class OwnerAccount {
   }
 
   /** The first deposit of an account also chooses edges, and accepts the names that the owner has. */
-  async deposit(
-    amount: bigint,
-    dailyMax?: bigint,
-    approverKeys?: readonly string[],
-  ): Promise<AccountChange[]> {
-    const { payer, funds, terms, contracts, approvers } = this.state
+  async deposit(amount: bigint, dailyMax?: bigint): Promise<AccountChange[]> {
+    const { payer, funds, terms, contracts } = this.state
+    contracts.requireTerms()
     const daily = dailyMax ?? (funds.dailyMax || amount / daysDefault)
-    const calls = [fundsCall('deposit', payer, amount), ...(await this.#approverCalls(approverKeys))]
+    const calls = [fundsCall('deposit', payer, amount)]
     if (daily !== funds.dailyMax) calls.push(fundsCall('setDailyMax', daily))
     const deposit = { ...this.#funds(`deposit ${amountText(amount)} INXT`, calls), inxt: amount }
-    // An account with approvers has arrears to decide on, so its owner moves it explicitly.
-    if (terms !== undefined || approvers !== undefined || !contracts.hasTerms || daily === 0n)
-      return [deposit]
+    if (terms !== undefined || daily === 0n) return [deposit]
     return [deposit, ...(await this.#allow(await this.#choose({}), {}, daily))]
   }
 
-  /** Either value may be left as it is. */
-  async setRules(dailyMax: bigint | undefined, approverKeys?: readonly string[]): Promise<AccountChange[]> {
-    const { terms, funds } = this.state
-    const calls = await this.#approverCalls(approverKeys)
-    if (dailyMax === undefined) return calls.length === 0 ? [] : [this.#funds('name the approvers', calls)]
-    const change = this.#dailyMax(dailyMax, calls)
+  setDailyMax(dailyMax: bigint): AccountChange[] {
+    const { terms, funds, contracts } = this.state
+    contracts.requireTerms()
+    const change = this.#dailyMax(dailyMax)
     if (terms === undefined || dailyMax <= funds.dailyMax) return [change]
     return [
       { ...change, details: ['The caps of the edges do not rise. `inxt account allow` sets new ones.'] },
@@ -182,7 +163,7 @@ export class OwnerAccount {
   /** The first terms of an account also accept the names that the owner has. */
   async allow(choice: EdgeChoice): Promise<AccountChange[]> {
     const { funds, terms } = this.state
-    this.requireTerms()
+    this.state.contracts.requireTerms()
     if (funds.dailyMax === 0n)
       throw new Fault('input/invalid', 'The account has no daily maximum, so edges could bill nothing.', {
         hint: 'Begin with `inxt account deposit`.',
@@ -232,6 +213,7 @@ export class OwnerAccount {
   /** `named` are addresses or entries. An edge that has left the registry has only an entry. */
   async drop(named: readonly string[]): Promise<AccountChange> {
     const { terms, contracts } = this.state
+    contracts.requireTerms()
     const all = await paidEdges(this.chain, contracts)
     const caps = new Map(terms?.caps)
     for (const text of new Set(named)) {
@@ -258,7 +240,7 @@ export class OwnerAccount {
 
   /** Without labels, it accepts all names that the owner has. */
   async accept(labels: readonly string[]): Promise<AccountChange[]> {
-    this.requireTerms()
+    this.state.contracts.requireTerms()
     const names = labels.length > 0 ? labels : await this.#unaccepted()
     const { reader, addresses } = this.chain
     for (const label of labels)
@@ -266,32 +248,7 @@ export class OwnerAccount {
         throw new Fault('input/invalid', `${this.state.payer} does not own the name ${label}.`, {
           hint: `\`inxt name show ${label}\` prints its owner, who alone can pay for it.`,
         })
-    return this.#acceptances(names, 0)
-  }
-
-  requireTerms(): void {
-    if (this.state.contracts.hasTerms) return
-    throw new Fault(
-      'input/invalid',
-      'The payment contract of this network is of an earlier release, and has no terms.',
-      {
-        hint: 'Its governor runs `inxt network deploy --replace-payments`. Then add the new profile of the network.',
-      },
-    )
-  }
-
-  /** Only the contract of release 0.2.0 asks for approvers. The default is the oldest edges of different owners. */
-  async #approverCalls(given: readonly string[] | undefined): Promise<string[]> {
-    const { approvers, takesVouchers, contracts } = this.state
-    if (!takesVouchers || (given === undefined && approvers !== undefined)) return []
-    const all = await paidEdges(this.chain, contracts)
-    const oldest = [...Map.groupBy(all, ({ owner }) => owner).values()].slice(0, approverCount)
-    const wanted = given?.map(key => key.toLowerCase()) ?? oldest.flatMap(([edge]) => edge!.operatorKey ?? [])
-    const unknownKey = wanted.find(key => !all.some(({ operatorKey }) => operatorKey === key))
-    if (unknownKey !== undefined)
-      throw new Fault('input/invalid', `No registered edge uses the account ${unknownKey}.`)
-    const keys = [...new Set(wanted)].sort()
-    return keys.length === 0 ? [] : [fundsCall('setApprovers', [(keys.length >> 1) + 1, keys])]
+    return this.#acceptances(names)
   }
 
   async #choose({ named = [], isKeeping, ...given }: EdgeChoice): Promise<Candidate[]> {
@@ -321,7 +278,7 @@ export class OwnerAccount {
     dailyMax: bigint,
     raised?: ReadonlyMap<number, bigint>,
   ): Promise<AccountChange[]> {
-    const { terms, approvers } = this.state
+    const { terms } = this.state
     if (edges.length === 0) return []
     const kept = choice.named?.length || choice.isKeeping ? terms : undefined
     const before = raised ?? kept?.caps ?? new Map<number, bigint>()
@@ -343,7 +300,6 @@ export class OwnerAccount {
           hint: 'Free edges need no permission. Otherwise, name the prices that you accept with --price-max.',
         },
       )
-    const from = terms === undefined && choice.hasArrears !== false ? (approvers?.since ?? 0) : 0
     const names = terms === undefined ? await this.#unaccepted() : []
     const details = [...Map.groupBy(edges, ({ entry }) => caps.get(entry)!)].map(
       ([each, some]) =>
@@ -360,35 +316,33 @@ export class OwnerAccount {
       `Traffic cannot be proved, so dishonest edges could take ${amountText(daysDefault * daily)} INXT in 30 days.`,
     )
     if (names.length > 0) details.push(`The account pays for these names: ${names.join(', ')}`)
-    if (from !== 0)
-      details.push(`The terms also cover unpaid periods since ${timeText(from)} UTC, 90 days at most.`)
-    const first = this.#acceptCalls(names.slice(0, acceptedMax), from)
-    const calls = [termsCall({ ...terms, from, pricesMax, caps }), ...first]
+    const first = this.#acceptCalls(names.slice(0, acceptedMax))
+    const calls = [termsCall({ ...terms, from: 0, pricesMax, caps }), ...first]
     const title = `allow ${edges.length === 1 ? 'one edge' : `${edges.length} edges`} to bill`
-    return [{ ...this.#terms(title, calls), details }, ...this.#acceptances(names.slice(acceptedMax), from)]
+    return [{ ...this.#terms(title, calls), details }, ...this.#acceptances(names.slice(acceptedMax))]
   }
 
   async #unaccepted(): Promise<string[]> {
     return (await this.names()).flatMap(({ name, isAccepted }) => (isAccepted ? [] : name))
   }
 
-  #acceptances(names: readonly string[], since: number): AccountChange[] {
+  #acceptances(names: readonly string[]): AccountChange[] {
     return Array.from({ length: Math.ceil(names.length / acceptedMax) }, (_, i) => {
       const some = names.slice(i * acceptedMax, (i + 1) * acceptedMax)
-      return this.#terms(`pay for ${some.join(', ')}`, this.#acceptCalls(some, since))
+      return this.#terms(`pay for ${some.join(', ')}`, this.#acceptCalls(some))
     })
   }
 
-  #acceptCalls(names: readonly string[], since: number): string[] {
+  #acceptCalls(names: readonly string[]): string[] {
     const { suffixNode } = this.chain.addresses
     return names.map(name =>
-      paymentInterface.encodeFunctionData('acceptName', [since, childNode(suffixNode, name)]),
+      paymentInterface.encodeFunctionData('acceptName', [0, childNode(suffixNode, name)]),
     )
   }
 
-  #dailyMax(amount: bigint, calls: readonly string[] = []): AccountChange {
+  #dailyMax(amount: bigint): AccountChange {
     const title = `edges take at most ${amountText(amount)} INXT a day`
-    return this.#funds(title, [fundsCall('setDailyMax', amount), ...calls])
+    return this.#funds(title, [fundsCall('setDailyMax', amount)])
   }
 
   #funds(title: string, calls: readonly string[]): AccountChange {

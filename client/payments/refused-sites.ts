@@ -63,10 +63,7 @@ async function askForRefusals(all: readonly EdgeEndpoint[], sites: readonly stri
   })
 }
 
-/**
- * An owner pays only some edges of a large network, so it is normal that the others refuse. An edge of release 0.6.0
- * states no cause, and may be one of those.
- */
+/** An owner pays only some edges of a large network, so it is normal that the others refuse. */
 export function needsAttention({ cause = 'edge', isTotal }: Pick<Refusal, 'cause' | 'isTotal'>): boolean {
   return isTotal || cause !== 'edge'
 }

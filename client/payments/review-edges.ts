@@ -49,7 +49,7 @@ export interface Review {
 
 /** An edge is an outlier if its traffic costs `factor` times as much as that of the median. Faults of the chain. */
 export async function reviewEdges(account: OwnerAccount, wallet: Wallet, factor: number): Promise<Review> {
-  account.requireTerms()
+  account.state.contracts.requireTerms()
   const { chain } = account
   const { payer, terms, funds } = account.state
   await using statements = await Statements.open(chain, wallet)

@@ -1,5 +1,5 @@
-// Recomputes the bills on the chain from the statements of edges, or vouchers from their reports. Amounts are in INXT
-// wei. The functions throw the Faults of the chain.
+// Recomputes the bills on the chain from the statements of edges. Amounts are in INXT wei. The functions throw the
+// Faults of the chain.
 
 import { isFault, withoutFault } from '../../base/fault.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -10,9 +10,8 @@ import {
   total,
   withoutBonus,
 } from '../../registry-contract/payments/bills.ts'
-import { type BillSource, billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import { type BillSource, billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
-import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import { nameOwners } from '../edges/account-lists.ts'
 import { reportIncomplete } from '../edges/incomplete-list.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
@@ -27,7 +26,7 @@ export interface VerifiedBill extends SentBill {
   readonly edge: PaidEdge | undefined
   /** Recomputed amount. If absent, the bill carries the reason. */
   readonly recomputed?: bigint
-  readonly unchecked?: 'private' | 'the edge has left' | 'no statement' | 'no reports'
+  readonly unchecked?: 'private' | 'the edge has left' | 'no statement'
 }
 
 export interface BillsRequest extends SignedRequest {
@@ -39,7 +38,7 @@ export interface BillsRequest extends SignedRequest {
 export async function checkBills(request: BillsRequest): Promise<VerifiedBill[]> {
   await using chain = await openChainOf(request, request.network.edges)
   const contracts = new PaymentContracts(chain)
-  if (await contracts.takesVouchers()) return await verifyVouchers(chain, contracts)
+  contracts.requireTerms()
   const wallet = await chain.openWallet().catch(error => {
     if (!isFault(error) || !request.isWalletOptional) throw error
     request.onWarning?.(
@@ -136,21 +135,5 @@ async function verifyBills(request: BillsRequest, chain: OpenChain, wallet: Wall
     if (ofEdge === undefined) return { ...bill, unchecked: bill.edge ? 'no statement' : 'the edge has left' }
     const statement = ofEdge.find(({ payer }) => payer === bill.payer)
     return { ...bill, recomputed: statement === undefined ? 0n : recompute(bill, statement) }
-  })
-}
-
-/** Checks all payments of a network that `takesVouchers`. It needs no wallet, because the reports are public. */
-export async function verifyVouchers(chain: OpenChain, contracts: PaymentContracts): Promise<VerifiedBill[]> {
-  const [vouchers, edges] = await Promise.all([vouchersOn(billSourceOf(chain)), paidEdges(chain, contracts)])
-  if (vouchers.length === 0) return []
-  const from = vouchers.reduce((first, { start }) => Math.min(first, start), Number.MAX_SAFE_INTEGER)
-  const contract = new VoucherContract(contracts, reportsOfEdges(edges))
-  const { charges, reports } = await contract.earnings(from, await newestTime(chain))
-  return vouchers.map(({ payers, ...bill }) => {
-    const edge = edges.find(({ entry }) => entry === bill.entry)
-    if (edge === undefined) return { ...bill, edge, unchecked: 'the edge has left' }
-    if (!reports.starts.includes(bill.start)) return { ...bill, edge, unchecked: 'no reports' }
-    const own = charges.filter(({ peerKey, payer }) => peerKey === edge.peerKey && payers.includes(payer))
-    return { ...bill, edge, recomputed: sumFor(bill, own) }
   })
 }

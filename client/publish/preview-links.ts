@@ -122,9 +122,6 @@ export async function revokeLinksCall(chain: OpenChain, account: string, name: s
 async function requireLinks(chain: Chain): Promise<void> {
   if (await keepsPrivate(chain)) return
   throw new Fault('input/invalid', 'the previews of this network are public, and have no links', {
-    hint:
-      chain.addresses.builtIn === undefined
-        ? '`inxt history` lists their addresses. On an open network, only --encrypt keeps them private.'
-        : '`inxt history` lists their addresses. They become private with: inxt network convert',
+    hint: '`inxt history` lists their addresses. On an open network, only --encrypt keeps them private.',
   })
 }

@@ -16,7 +16,7 @@ import { createSteps } from '../operations/progress.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { devicesLinkedBy, keysOf, membersInvitedBy } from './describe-devices.ts'
 import { dashboardUrl, invitationText } from './invitations.ts'
-import { findMember, listMembers, requireRoles, type TeamChain } from './members.ts'
+import { findMember, listMembers, requireRoster, type TeamChain } from './members.ts'
 
 export interface DeviceLinkRequest extends SignedRequest {
   /** The name or the account of another member, for whom an administrator acts. */
@@ -74,7 +74,6 @@ export interface RevokedDevice extends ListedDevice, Partial<AppliedChange> {
 export function createDeviceLink(request: DeviceLinkRequest): Promise<CreatedDeviceLink> {
   return withWallet(request, async (chain, wallet) => {
     const list = await listMembers(chain)
-    requireRoles(list)
     const other = request.member === undefined ? undefined : findMember(list.members, request.member)
     return sendDeviceLink(chain, wallet, other?.account)
   })
@@ -149,9 +148,7 @@ async function readRoster({ rpc, addresses }: TeamChain): Promise<Roster> {
     throw new Fault('input/invalid', `${addresses.suffix} is an open network, which has no devices`, {
       hint: 'Use your wallet on each device, or create an API token with `inxt key new`.',
     })
-  const roster = (await readTeam(rpc, addresses))?.rosterOf()
-  requireRoles({ isTeam: roster !== undefined })
-  return roster!
+  return requireRoster(await readTeam(rpc, addresses))
 }
 
 const quoted = (typed: string): string => JSON.stringify(typed.slice(0, 80))

@@ -11,7 +11,6 @@ import {
   noEdgeDefaults,
 } from '../../registry-contract/built-in/new-edge-defaults.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
-import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Sites } from '../../registry-contract/names/team-change.ts'
@@ -20,7 +19,6 @@ import {
   type MemberList,
   type MemberRole,
   requireAdministrator,
-  requireRoles,
   type TeamChain,
 } from './members.ts'
 import { reachFor, sendGrants } from './roles.ts'
@@ -47,8 +45,7 @@ export interface MadeInvitation {
   readonly link?: string
   readonly id: string
   readonly role: MemberRole
-  /** Set only if the network is a team. */
-  readonly sites: Sites | undefined
+  readonly sites: Sites
   /** Set only if the invitation names domains. */
   readonly domains?: readonly string[]
   readonly expiresAt: number
@@ -69,7 +66,6 @@ export async function invite(
   if (uses < 1) throw new Fault('input/invalid', '--uses must be at least 1')
   const { sites, domains } = reachFor(role, request.sites ?? [], request.domains)
   const list = await requireAdministrator(chain, wallet.address)
-  if (role === 'administrator' || role === 'viewer' || sites !== 'all') requireRoles(list)
   const { rpc, addresses } = chain
   const { chainId } = addresses
   const defaults =
@@ -82,8 +78,7 @@ export async function invite(
   const invitation = await invitationText(chain, { ...made, ...defaults })
   const contract = new Members(chain.reader, addresses)
   await freePlace(contract, wallet, list)
-  if (list.isTeam && role !== 'edge')
-    await wallet.send(teamCall({ kind: 'invited', key: made.key, role, sites }))
+  if (role !== 'edge') await wallet.send(teamCall({ kind: 'invited', key: made.key, role, sites }))
   await sendGrants(wallet, made.key, { domains })
   await contract.invite(wallet, made)
   const { expiresAt } = made
@@ -91,7 +86,7 @@ export async function invite(
     invitation,
     id: invitationId(made),
     role,
-    sites: list.isTeam ? sites : undefined,
+    sites,
     ...(domains.length > 0 && { domains }),
     expiresAt,
     uses,
@@ -119,7 +114,6 @@ export async function invitationText(
 
 /** Returns undefined if the edges serve no dashboard at the suffix. Faults of the chain. */
 export async function dashboardUrl({ rpc, addresses }: TeamChain): Promise<string | undefined> {
-  if (!(await readTeam(rpc, addresses))?.rosterOf()?.requiresKeys) return undefined
   const edge = (await edgesOn(rpc, addresses)).find(({ httpsPort }) => httpsPort !== 0)
   return edge && new URL(`https://${addresses.suffix}:${edge.httpsPort}`).href
 }

@@ -46,8 +46,7 @@ export async function readKnownSecrets(
     signedDomains: domains.found.toSorted(),
     recoveryKeys: partners
       ?.filter(({ role, state }) => role === 'owner' && state !== 'ended')
-      // An edge of release 0.7.0 does not name the holders.
-      .filter(({ keyHolders }) => keyHolders?.some(account => accounts.includes(account)) ?? true)
+      .filter(({ keyHolders }) => keyHolders?.some(account => accounts.includes(account)))
       .map(({ id, name }) => ({ id, name })),
   }
 }

@@ -6,13 +6,10 @@ import { teamEventsIn, teamMethod } from '../../registry-contract/io/read-team.t
 import { Team } from '../../registry-contract/names/team.ts'
 import { digestOf } from '../operations/shown-plan.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { planInheritance } from './plan-inheritance.ts'
 import { type EndingKeys, keyTexts } from './removal-sentences.ts'
 import { planRemoval, type RemovalPlan } from './remove-member.ts'
 
-/** Outside a team, a member makes only keys of domains. */
-type Removal = Pick<RemovalPlan, 'member' | 'dnsKeys' | 'unreadDomains'> &
-  (({ readonly isTeam: true } & EndingKeys) | { readonly isTeam: false })
+type Removal = Pick<RemovalPlan, 'member' | 'unreadDomains'> & EndingKeys
 
 /** Warns of each key found after the removal. Throws no Fault, because the removal has already happened. */
 export async function findLateKeys(
@@ -30,8 +27,8 @@ export async function findLateKeys(
   const unread = beyond(ended.unreadDomains, removal.unreadDomains)
   if (unread.length > 0) onWarning(`${unchecked} for ${unread.join(', ')}.`)
   const late = {
-    keys: removal.isTeam ? beyond(ended.keys, removal.keys) : [],
-    deployKeys: removal.isTeam ? beyond(ended.deployKeys, removal.deployKeys) : [],
+    keys: beyond(ended.keys, removal.keys),
+    deployKeys: beyond(ended.deployKeys, removal.deployKeys),
     dnsKeys: beyond(ended.dnsKeys, removal.dnsKeys),
   }
   const texts = keyTexts(late)
@@ -45,17 +42,8 @@ function beyond<Item>(items: readonly Item[], shown: readonly Item[]): Item[] {
   return items.filter(item => !known.has(digestOf(item)))
 }
 
-async function readEnded(
-  chain: OpenChain,
-  { isTeam, member }: Removal,
-): Promise<(EndingKeys & Pick<Removal, 'unreadDomains'>) | undefined> {
-  if (!isTeam)
-    return {
-      ...(await planInheritance(chain, { ...member, names: [], isRemoved: true })),
-      keys: [],
-      deployKeys: [],
-    }
-  const { events = [], ownDomains } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest'])) ?? {}
+async function readEnded(chain: OpenChain, { member }: Removal): Promise<Removal | undefined> {
+  const { events, ownDomains } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest']))
   const end = events.findLastIndex(event => event.kind === 'removed' && event.account === member.account)
   return end < 0
     ? undefined

@@ -6,6 +6,8 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { idOf } from '../../registry-contract/names/devices.ts'
 import { nameOf, refusalOf } from '../../registry-contract/names/rights.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -18,28 +20,27 @@ export interface ListedMember {
   readonly account: string
   readonly name: string
   readonly role: MemberRole
-  /** Set only in a team, like `domains`, which lists domains in addition to those of the sites. */
   readonly sites: Sites | undefined
+  /** Domains in addition to those of the sites. */
   readonly domains: readonly string[] | undefined
   /** Undefined, like `address`, until the member has registered an edge. */
   readonly peerKey: string | undefined
   readonly address: string | undefined
-  /** In ms since the epoch. Undefined for the creator, or if the network is not a team. */
+  /** In ms since the epoch. Undefined for the creator. */
   readonly joinedAt: number | undefined
 }
 
 export interface ListedInvitation extends Omit<OpenInvitation, 'role'> {
   readonly id: string
   readonly role: MemberRole
-  /** Set only in a team, like `domains` and `by`, the name of the inviting member. */
   readonly sites: Sites | undefined
   readonly domains?: readonly string[] | undefined
+  /** The name of the inviting member. */
   readonly by: string | undefined
 }
 
 export interface MemberList {
-  /** False for a network of release 0.3.0 until it is converted. */
-  readonly isTeam: boolean
+  readonly isTeam: true
   /** Set if the lists of sites and domains have only those of the caller. */
   readonly isPartial?: true
   readonly sequencer: string
@@ -60,23 +61,21 @@ export async function listMembers({ rpc, reader, addresses }: TeamChain): Promis
     rpc.call('eth_coinbase', []),
     readTeam(rpc, addresses),
   ])
-  const roster = team?.rosterOf()
-  const joins = new Map(
-    roster?.history.flatMap(one => (one.kind === 'joined' ? [[one.account, one.at]] : [])),
-  )
+  const roster = requireRoster(team)
+  const joins = new Map(roster.history.flatMap(one => (one.kind === 'joined' ? [[one.account, one.at]] : [])))
   const members = list.map(member => {
-    const { role = member.role, sites, domains } = roster?.member(member.account) ?? {}
+    const { role = member.role, sites, domains } = roster.member(member.account) ?? {}
     const address = edges.find(edge => edge.peerKey === member.peerKey)?.addresses[0]
     const joinedAt = joins.get(member.account)
     return { ...member, role: member.role === 'edge' ? member.role : role, sites, domains, address, joinedAt }
   })
   const invitations = open.flatMap((one): ListedInvitation[] => {
-    const { role = one.role, sites, domains, by, isEnded } = roster?.invitation(one.key) ?? {}
+    const { role = one.role, sites, domains, by, isEnded } = roster.invitation(one.key) ?? {}
     const terms = one.role === 'edge' ? { sites: sites && ('all' as const) } : { role, sites }
     return isEnded ? [] : [{ id: invitationId(one), ...one, ...terms, domains, by: by && nameOf(roster, by) }]
   })
   return {
-    isTeam: roster !== undefined,
+    isTeam: true,
     ...(team?.isPartial && { isPartial: true }),
     sequencer: `${sequencer}`,
     members,
@@ -97,8 +96,7 @@ export function findMember(members: readonly ListedMember[], typed: string): Lis
     })
   }
   throw new Fault('input/invalid', `${typed} names ${found.length} members`, {
-    meaning:
-      'Members who joined with release 0.4.0 or earlier may share a name, and edges may share an address.',
+    meaning: 'Members may share a name, and edges may share an address.',
     hint: `Name one of their keys instead: ${found.map(keyAndTime).join(', ')}`,
   })
 }
@@ -108,11 +106,10 @@ function keyAndTime({ account, joinedAt }: ListedMember): string {
   return `${account} (joined ${new Date(joinedAt).toISOString().slice(0, 19).replace('T', ' ')} UTC)`
 }
 
-/** Returns the members if the account may change them. Without a team, only the sequencer may. Fault access/denied. */
+/** Returns the members if the account may change them. Fault access/denied. */
 export async function requireAdministrator(chain: TeamChain, account: string): Promise<MemberList> {
   const [list, team] = await Promise.all([listMembers(chain), readTeam(chain.rpc, chain.addresses)])
   const own = account.toLowerCase()
-  if (!list.isTeam) return requireSequencer(list, own)
   const refusal = refusalOf(team!, own, 'administer', { owner: own }, Date.now())
   if (refusal === undefined) return list
   throw new Fault('access/denied', refusal, {
@@ -121,22 +118,11 @@ export async function requireAdministrator(chain: TeamChain, account: string): P
   })
 }
 
-function requireSequencer(list: MemberList, account: string): MemberList {
-  if (list.sequencer === account) return list
-  const address = list.members.find(member => member.account === list.sequencer)?.address
-  throw new Fault('access/denied', `the sequencer is ${address ?? 'another edge'}, not this machine`, {
-    meaning: 'Only the sequencer invites and removes members, until `inxt network convert` has run there.',
-    hint:
-      'Run the command there. If that server is permanently lost, run `inxt network take-over` on another ' +
-      'one first.',
-  })
-}
-
-/** Fault input/invalid. */
-export function requireRoles({ isTeam }: Pick<MemberList, 'isTeam'>): void {
-  if (isTeam) return
+/** Fault input/invalid until the sequencer has converted the network (migrations/private-network.ts). */
+export function requireRoster(team: Team | undefined): Roster {
+  const roster = team?.rosterOf()
+  if (roster !== undefined) return roster
   throw new Fault('input/invalid', 'the network has no roles yet', {
-    meaning: 'It was created by release 0.3.0, where each name belongs to one member.',
-    hint: 'Run `inxt network convert` on the sequencer.',
+    hint: 'Upgrade the sequencer, which `inxt status` names. It then converts the network.',
   })
 }

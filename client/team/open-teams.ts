@@ -55,8 +55,7 @@ export async function teamsOf(chain: Chain, account: string): Promise<OpenTeam[]
   if (contract === undefined) return []
   const params = { account: account.toLowerCase() }
   const lists = await askEdges(chain, (edge, call) => callEdge(edge, edgeApi.teams, { ...call, params }))
-  // The contract has the changes that edges have not read yet. Edges of release 0.8.0 have no such list, and
-  // a single edge could hide a team.
+  // The contract has the changes that edges have not read yet. A single edge could hide a team.
   const known = lists.length < 2 ? 0 : Math.min(...lists.map(({ changes }) => changes))
   const later = await teamsNaming({ rpc: chain.rpc, contract: contract.address }, params.account, known)
   const addresses = new Set([

@@ -36,7 +36,7 @@ test('a member who leaves is not told that the edges fail to answer for a domain
   const member = { account: gus, name: 'gus', sites: [] } as unknown as ListedMember
   const plan = await planRemoval(chain, member)
   assert.deepEqual(plan.unreadDomains, [])
-  await findLateKeys(chain, { ...plan, isTeam: true }, text => assert.fail(text))
+  await findLateKeys(chain, plan, text => assert.fail(text))
 })
 
 test('a check of the network leaves out the domains of other sites', async () => {

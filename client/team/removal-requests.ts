@@ -1,13 +1,10 @@
 // Shows what ends with a member of a private network, and removes the member.
 
 import { Fault } from '../../base/fault.ts'
-import { counted, listed } from '../../base/text/counted.ts'
-import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
-import { namesHeldBy } from '../edges/account-lists.ts'
-import { createSteps, type Steps } from '../operations/progress.ts'
+import { createSteps } from '../operations/progress.ts'
 import { digestOf, requireShown } from '../operations/shown-plan.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { type Exposure, readExposure } from '../theft/exposure.ts'
@@ -15,9 +12,8 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
 import { type KnownSecrets, readKnownSecrets } from './known-secrets.ts'
 import { findLateKeys } from './late-keys.ts'
-import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
+import { findMember, type ListedMember, listMembers, requireAdministrator } from './members.ts'
 import { requireOtherCopies } from './only-copies.ts'
-import { type InheritancePlan, planInheritance, requireTransfersKept } from './plan-inheritance.ts'
 import type { EndingKeys } from './removal-sentences.ts'
 import * as team from './remove-member.ts'
 import { findLeaver } from './stale-registrations.ts'
@@ -39,27 +35,17 @@ export interface RemovalRequest extends SignedRequest {
   readonly approve?: (removal: Removal) => Promise<boolean>
 }
 
-interface Parties {
-  readonly member: ListedMember
+export interface Removal extends team.RemovalPlan, EndingServices {
+  readonly isTeam: true
   readonly heir: ListedMember | undefined
   readonly isLastAdministrator: boolean
-}
-
-export interface TeamRemoval extends Parties, team.RemovalPlan, EndingServices {
-  readonly isTeam: true
   /** What an edge knew or made; absent for a person. */
   readonly exposure?: Exposure
   /** What a person had or could get; absent for an edge. */
   readonly knownSecrets?: KnownSecrets
 }
 
-/** Until a network of release 0.3.0 converts, names belong to members, and need an heir. */
-export interface OwnerRemoval extends Parties, InheritancePlan {
-  readonly isTeam: false
-  readonly names: readonly string[]
-}
-
-export type Removal = TeamRemoval | OwnerRemoval
+export type TeamRemoval = Removal
 
 export interface RemovedMember extends AppliedChange {
   readonly removal: Removal
@@ -84,8 +70,9 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
     const removal = await readRemoval(chain, wallet, request)
     const { member, heir } = removal
     const choices = { heir, keepsKeys: request.keepsKeys }
-    requireAllowed(removal, wallet, request)
-    if (!((await request.approve?.(removal)) ?? isHarmless(removal, choices)))
+    team.requirePossible(wallet, removal, choices)
+    if (!request.keepsKeys && !request.stopsTransfers) team.requireNoTransfers(removal)
+    if (!((await request.approve?.(removal)) ?? !needsConsent(removal, choices)))
       throw new Fault('input/declined', 'Nothing was changed.', {
         hint: 'See what ends with `previewRemoval`, and accept it with `approve`.',
       })
@@ -100,24 +87,15 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
       one => one.account === wallet.address.toLowerCase(),
     )
     const steps = createSteps(request.onProgress)
-    const { block, names } = removal.isTeam
-      ? {
-          block: await steps.step(`${member.name} is removed`, () =>
-            team.removeMember(chain, wallet, removal, choices),
-          ),
-          names: heir === undefined ? [] : removal.sites,
-        }
-      : await removeOwner(chain, wallet, removal, steps)
+    const block = await steps.step(`${member.name} is removed`, () =>
+      team.removeMember(chain, wallet, removal, choices),
+    )
+    const names = heir === undefined ? [] : removal.sites
     const applied = await confirmAtEdges(chain, block, steps, signer?.peerKey)
     const { invitations } = await listMembers(chain)
     const lateKeys = await findLateKeys(chain, removal, onWarning)
     return { removal, names, lateKeys, ...applied, invitations: invitations.map(({ id }) => id), warnings }
   })
-}
-
-export function isHarmless(removal: Removal, choices: team.RemovalChoices): boolean {
-  if (removal.isTeam) return !needsConsent(removal, choices)
-  return [removal.names, removal.dnsKeys, removal.unreadDomains].every(list => list.length === 0)
 }
 
 /** Leaves out the chosen heir, the sites that were searched for services, and what the member knew: none is revoked. */
@@ -155,7 +133,6 @@ export function needsConsent(
 
 async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalRequest): Promise<Removal> {
   const list = await requireAdministrator(chain, wallet.address)
-  if (request.keepsKeys) requireRoles(list)
   const member = await findLeaver(chain, list.members, request.member)
   if (member.account === list.sequencer) {
     throw new Fault('input/invalid', `${member.name} is the sequencer, and the sequencer cannot be removed`, {
@@ -164,7 +141,6 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
   }
   const others = list.members.filter(one => one !== member)
   const parties = {
-    member,
     heir: request.heir === undefined ? undefined : findMember(others, request.heir),
     isLastAdministrator:
       member.role === 'administrator' && !others.some(({ role }) => role === 'administrator'),
@@ -177,62 +153,12 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
     throw new Fault('input/invalid', `${member.name} is the last administrator`, {
       hint: 'Make another member an administrator first. Otherwise only root on a server could change the team.',
     })
-  if (list.isTeam) {
-    const plan = await team.planRemoval(chain, member, { sender: wallet.address })
-    const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
-    const present = (await readTeam(chain.rpc, chain.addresses))!
-    const known =
-      member.role === 'edge'
-        ? { exposure: await readExposure(chain, wallet, present, member) }
-        : { knownSecrets: await readKnownSecrets(chain, wallet, present, plan) }
-    return { isTeam: true, ...parties, ...plan, ...ending, ...known }
-  }
-  const held = await namesHeldBy(chain, member.account)
-  const names = held.flatMap(({ owner, label }) => (owner === member.account ? label : []))
-  const plan = await planInheritance(chain, { ...member, names: held, isRemoved: true })
-  return { isTeam: false, ...parties, ...plan, names }
-}
-
-function requireAllowed(
-  removal: Removal,
-  wallet: Wallet,
-  { keepsKeys, stopsTransfers = false }: RemovalRequest,
-): void {
-  const { member, heir } = removal
-  if (removal.isTeam) {
-    team.requirePossible(wallet, removal, { heir, keepsKeys })
-    if (!keepsKeys && !stopsTransfers) team.requireNoTransfers(removal)
-    return
-  }
-  if (removal.names.length > 0 && heir === undefined)
-    throw ownsNames(member.name, removal.names, 'Add --names-to MEMBER, or run `inxt network convert` first.')
-  requireTransfersKept(removal, member.name, stopsTransfers)
-}
-
-/** See "Inheritance" in docs/internals/earlier-releases.md. */
-async function removeOwner(chain: OpenChain, wallet: Wallet, { member, heir }: OwnerRemoval, steps: Steps) {
-  const members = new Members(chain.reader, chain.addresses)
-  let receipt = await steps.step(`${member.name} is removed`, () => members.remove(wallet, member.account))
-  // The member could register names until now.
-  const names = await ownedNames(chain, member.account)
-  if (heir === undefined && names.length > 0)
-    throw ownsNames(member.name, names, 'Move each with `inxt network assign`.')
-  for (const name of names)
-    receipt = await steps.step(`${name} belongs to ${heir!.name}`, () =>
-      members.assign(wallet, name, heir!.account),
-    )
-  return { block: receipt.blockNumber, names }
-}
-
-export async function ownedNames(chain: OpenChain, account: string): Promise<string[]> {
-  const names = await namesHeldBy(chain, account)
-  return names.flatMap(({ owner, label }) => (owner === account ? label : []))
-}
-
-export function ownsNames(who: string, names: readonly string[], hint: string): Fault {
-  const meaning = 'Nobody could change a name whose owner is not a member.'
-  return new Fault('input/invalid', `${who} owns ${counted(names.length, 'name')}: ${listed(names)}`, {
-    meaning,
-    hint,
-  })
+  const plan = await team.planRemoval(chain, member, { sender: wallet.address })
+  const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
+  const present = (await readTeam(chain.rpc, chain.addresses))!
+  const known =
+    member.role === 'edge'
+      ? { exposure: await readExposure(chain, wallet, present, member) }
+      : { knownSecrets: await readKnownSecrets(chain, wallet, present, plan) }
+  return { isTeam: true, ...parties, ...plan, ...ending, ...known }
 }

@@ -1,10 +1,9 @@
-// The warnings before a member is removed or a name is assigned. Commands print them, and the dashboard draws them.
+// The warnings before a member is removed. Commands print them, and the dashboard draws them.
 
 import type { Exposure } from '../theft/exposure.ts'
 import { exposureWarnings, secretsOf, unreadOf } from '../theft/exposure-sentences.ts'
 import type { EndingServices } from './ending-services.ts'
 import type { KnownSecrets } from './known-secrets.ts'
-import type { InheritancePlan } from './plan-inheritance.ts'
 import type { RemovalPlan } from './remove-member.ts'
 
 /** A terminal and a page write lists and times differently. */
@@ -64,7 +63,7 @@ export function teamWarnings(
       plan.linkedDevices,
       list => `${name} linked these devices of colleagues, which ${endOfLinked}: ${list}.`,
     ),
-    ...commonWarnings(plan, name, wording),
+    ...contentWarnings(plan, name, wording),
     ...(plan.exposure === undefined ? [] : exposureWarnings(name, plan.exposure)),
     ...(plan.knownSecrets === undefined ? [] : knownSecretWarnings(name, plan.knownSecrets)),
   ]
@@ -97,25 +96,7 @@ function knownSecretWarnings(name: string, known: KnownSecrets): string[] {
   ]
 }
 
-/** Returns the warnings for a network that is not a team. The heir gets `names`. */
-export function inheritanceWarnings(plan: InheritancePlan, leaver: string, wording: Wording): string[] {
-  return [
-    ...sentenceIf(
-      wording,
-      plan.followedKeys,
-      list => `${list} follows a key. A pinning key of ${leaver} ends, and its last version stays.`,
-    ),
-    ...sentenceIf(
-      wording,
-      plan.signedDomains,
-      list =>
-        `${list} stays signed. To replace its keys, get the folder that \`inxt domain zone keys\` shows to ${leaver}.`,
-    ),
-    ...commonWarnings(plan, leaver, wording),
-  ]
-}
-
-function commonWarnings(plan: RemovalPlan | InheritancePlan, leaver: string, wording: Wording): string[] {
+function contentWarnings(plan: RemovalPlan, leaver: string, wording: Wording): string[] {
   const zones = plan.expiringZones.map(({ name, endsAtS }) => {
     const when = endsAtS === null ? 'when its signatures expire' : `at ${wording.time(1000 * endsAtS)}`
     return `${leaver} signed the zone file of ${name}. It stops resolving ${when}, unless it is renewed.`
@@ -133,7 +114,7 @@ function commonWarnings(plan: RemovalPlan | InheritancePlan, leaver: string, wor
     ),
     ...plan.liveVersions.map(
       version =>
-        `${'by' in version ? version.by : leaver} published the live version of ${version.name}, ${version.root}. ` +
+        `${version.by} published the live version of ${version.name}, ${version.root}. ` +
         'It reads the secrets until another is published.',
     ),
   ]

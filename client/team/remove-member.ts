@@ -15,7 +15,12 @@ import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { needsKeyFolder } from '../../resolver/changes/kept-keys.ts'
 import { serversWith } from '../domains/domain-keys.ts'
 import { adoptKeyInLog, fromLogs } from '../domains/list-domains.ts'
-import { expiringZones, type NamedFile, readPublishedFile } from '../domains/published-file.ts'
+import {
+  type ExpiringZone,
+  expiringZones,
+  type NamedFile,
+  readPublishedFile,
+} from '../domains/published-file.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { formatKeyName } from '../keys/key-names.ts'
 import { cidOf, followsPins } from '../publish/point-name.ts'
@@ -23,17 +28,27 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { devicesLinkedBy } from './describe-devices.ts'
 import { livePublications, liveZoneFiles } from './live-publisher.ts'
 import type { ListedMember } from './members.ts'
-import type { InheritancePlan } from './plan-inheritance.ts'
 import { grantSites, requirePublisher } from './roles.ts'
 
-export interface RemovalPlan
-  extends Pick<InheritancePlan, 'dnsKeys' | 'signedDomains' | 'unreadDomains' | 'expiringZones'> {
+export interface RemovalPlan {
   readonly member: ListedMember
   /** Accounts of the member and of its devices. */
   readonly accounts: readonly string[]
   /** Keys from `inxt key new` that are revoked unless kept, as are deploy keys and domain keys. */
   readonly keys: readonly { readonly name: string; readonly account: string }[]
   readonly deployKeys: readonly { readonly site: string; readonly account: string }[]
+  /** Domain keys that are revoked, which stops zone transfers that use them. */
+  readonly dnsKeys: readonly {
+    readonly domain: string
+    readonly name: string
+    readonly servers: readonly string[]
+  }[]
+  /** Zones whose private keys are on the machine that signed them. */
+  readonly signedDomains: readonly string[]
+  /** Zone files signed by the member. Only the machine with their keys can renew them. */
+  readonly expiringZones: readonly ExpiringZone[]
+  /** Domains whose records no edge returned, so their keys are unknown. */
+  readonly unreadDomains: readonly string[]
   /** Keys limited by the member's role, which would gain rights if kept. Names as for `revokeKey`. */
   readonly limitedKeys: readonly string[]
   /** Versions published by the member or its keys, which stay live. */

@@ -5,7 +5,7 @@ import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import type { Reach, Roster } from '../../registry-contract/names/roster.ts'
+import type { Reach } from '../../registry-contract/names/roster.ts'
 import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
 import { devicesLinkedBy } from './describe-devices.ts'
 import {
@@ -13,7 +13,6 @@ import {
   type ListedMember,
   type MemberRole,
   requireAdministrator,
-  requireRoles,
   type TeamChain,
 } from './members.ts'
 
@@ -81,7 +80,6 @@ function reachAfter(before: ListedMember, wanted: WantedRole): Reach {
 export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRole): Promise<RoleChange> {
   const { role } = wanted
   const list = await requireAdministrator(chain, wallet.address)
-  requireRoles(list)
   const before = findMember(list.members, wanted.member)
   const { account } = before
   if (
@@ -105,8 +103,7 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
   const keepsDomains = before.domains!.every(domain => domains.includes(domain))
   // A change of the role takes all domains away until they are granted again.
   if (before.role === role && textOf(before.sites) === textOf(sites) && keepsDomains) {
-    const granted = grantedDomains(roster, account)
-    const added = domains.filter(domain => !granted.has(domain))
+    const added = domains.filter(domain => !before.domains!.includes(domain))
     return { ...unchanged, after, block: await sendGrants(wallet, account, { domains: added }) }
   }
   const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
@@ -117,18 +114,6 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
   )
   const endedDevices = devicesLinkedBy(roster, demoted, wallet.address.toLowerCase())
   return { before, after, endedInvitations, endedDevices, block }
-}
-
-/** Leaves out the domains of the member's invitation, which release 0.6.0 ignores, so that `setRole` grants them. */
-function grantedDomains({ history }: Roster, account: string): Set<string> {
-  const granted = new Set<string>()
-  for (const event of history) {
-    const change = event.kind === 'changed' ? event.change : event
-    if (!('account' in change) || change.account !== account) continue
-    if (change.kind === 'joined' || change.kind === 'role') granted.clear()
-    if (change.kind === 'granted') for (const domain of change.domains) granted.add(domain)
-  }
-  return granted
 }
 
 /** Fault input/invalid. */

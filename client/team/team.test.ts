@@ -9,16 +9,14 @@ import {
 } from '../../registry-contract/built-in/io/testing-network.ts'
 import { noEdgeDefaults } from '../../registry-contract/built-in/new-edge-defaults.ts'
 import { newestMethod, newestTransactions } from '../../registry-contract/built-in/newest-transactions.ts'
-import { addedDomainsMark } from '../../registry-contract/built-in/team-calls.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { freeName } from '../../registry-contract/names/member-names.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { planConversion } from './convert.ts'
 import { readHistory } from './history.ts'
-import { type InvitationRequest, invite, revokeInvitation } from './invitations.ts'
+import { type InvitationRequest, invitationText, invite, revokeInvitation } from './invitations.ts'
 import { liveZoneFiles } from './live-publisher.ts'
 import { findMember, listMembers } from './members.ts'
 import { planRemoval, removeMember } from './remove-member.ts'
@@ -58,26 +56,21 @@ describe('the administration of a private network', () => {
     edge = network.edges[0]!
     server = await edge.wallet()
     chain = { rpc: edge.rpc, reader: server, addresses: network.addresses, edges: [] } as unknown as OpenChain
-    ada = await admit(server, 'ada', { role: 'publisher' })
-    ben = await admit(server, 'ben', { role: 'publisher' })
-    // Before a conversion the sequencer accepts duplicate names, as release 0.4.0 always did.
-    firstBea = await admit(server, 'bea', { role: 'publisher' })
-    await admit(server, 'bea', { role: 'publisher' })
+    const early = await invitationText(chain, { ...network.invitations.publisher, ...noEdgeDefaults })
+    ada = await join('ada', early)
+    ben = await join('ben', early)
+    // Before a conversion the sequencer accepts duplicate names.
+    firstBea = await join('bea', early)
+    await join('bea', early)
     await names(ben).register('shop', { contenthash: content('a') })
   })
   after(() => network[Symbol.asyncDispose]())
 
-  test('before a conversion, only the sequencer administers, and there are no roles', async () => {
-    await assert.rejects(invite(chain, ada, { role: 'publisher' }), /the sequencer is 192\.0\.2\.1/)
-    await assert.rejects(planConversion(chain, ada.address, []), /the sequencer is 192\.0\.2\.1/)
-    await assert.rejects(planConversion(chain, server.address, ['eve']), /there is no member "eve"/)
-    await assert.rejects(invite(chain, server, { role: 'viewer' }), /no roles yet/)
-    await assert.rejects(invite(chain, server, { role: 'publisher', sites: ['shop'] }), /no roles yet/)
+  test('before a conversion, nobody administers', async () => {
+    await assert.rejects(invite(chain, server, { role: 'publisher' }), /no roles yet/)
     await assert.rejects(setRole(chain, server, { member: 'ada', role: 'viewer' }), /no roles yet/)
-    assert.deepEqual(await rightsOf('ben'), ['publisher', undefined])
     await server.send(teamCall({ kind: 'founded', administrators: [ada.address] }))
     assert.deepEqual(await rightsOf('ben'), ['publisher', ['shop']])
-    assert.equal((await planConversion(chain, server.address, ['ben'])).change, undefined)
   })
 
   test('an administrator invites with a role, and nobody else does', async () => {
@@ -107,14 +100,9 @@ describe('the administration of a private network', () => {
     assert.ok((await listMembers(chain)).invitations.every(({ by }) => by !== 'dora'))
   })
 
-  test('an edge of release 0.5.0 is told why it cannot join', async () => {
+  test('an edge that joins is an administrator', async () => {
     const wallet = await edge.wallet(newPrivateKey())
-    const send: Wallet['send'] = call =>
-      wallet.send({ ...call, data: call.data.replace(addedDomainsMark, '') })
-    const joinWith = (one: Wallet) =>
-      network.members(wallet).join(one, network.invitations.edge, 'edge', 'two')
-    await assert.rejects(joinWith({ address: wallet.address, send } as Wallet), /edge of release 0\.5\.0/)
-    await joinWith(wallet)
+    await network.members(wallet).join(wallet, network.invitations.edge, 'edge', 'two')
     await admit(wallet, 'invited by an edge', { role: 'administrator' })
   })
 

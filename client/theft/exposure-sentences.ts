@@ -16,7 +16,7 @@ export function secretsOf({ secrets }: Pick<Exposure, 'secrets'>): string[] {
 export const unreadOf = ({ unread }: Pick<Exposure, 'unread'>): string[] =>
   about(unread, list => `No edge has listed the secrets or keys of ${list}. Check them yourself.`)
 
-export const serverKnowledge = (server: string): string =>
+const serverKnowledge = (server: string): string =>
   `${server} keeps what it knew: TLS keys, secrets, passwords of rules, the URLs of the webhook and the heartbeat, ` +
   'the code of functions, stored data, and the settings of applications.'
 

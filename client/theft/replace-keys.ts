@@ -16,7 +16,7 @@ import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { createSteps } from '../operations/progress.ts'
 import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
-import { type ListedInvitation, requireAdministrator, requireRoles } from '../team/members.ts'
+import { type ListedInvitation, requireAdministrator } from '../team/members.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Exposure, isSignedByEdges, readExposure } from './exposure.ts'
 import { tasksAfterTheft } from './exposure-sentences.ts'
@@ -48,7 +48,6 @@ const timeoutMs = 40_000
 export function replaceKeys(request: ReplaceKeysRequest): Promise<ReplacedKeys> {
   return withWallet(request, async (chain, wallet) => {
     const list = await requireAdministrator(chain, wallet.address)
-    requireRoles(list)
     const team = (await readTeam(chain.rpc, chain.addresses))!
     const server = findRemovedServer(team.people, request.server)
     const invitations = list.invitations.filter(

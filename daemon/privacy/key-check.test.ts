@@ -45,7 +45,6 @@ function setUp() {
     roster.apply({ kind: 'changed', change: one, by: ada.account, block: 1 })
   roster.apply({ kind: 'joined', account: ada.account, name: 'ada', block: 1 })
   change({ kind: 'founded', administrators: [ada.account] })
-  change({ kind: 'keysRequired' })
   const keys = new KeyCheck({
     roster: () => roster,
     team: () => team,

@@ -70,7 +70,7 @@ export async function joinNetwork(
     () => events.emit('network'),
     names.proofs,
     chain.follower.registry,
-    () => chain.team().people.requiresKeys,
+    () => chain.team().rosterOf() !== undefined,
   )
   events.on('chain', ({ edges, teams }) => void ((edges || teams) && overlay.registryChanged()))
   chain.builtIn?.possibleEdges.watch(overlay)

@@ -1,6 +1,5 @@
 // What the dashboard shows of payments. Everybody can see the funds and the bills on the chain. The use behind them
 // comes from the statements of edges, and needs the signature of the account.
-// Under the contract of release 0.2.0, the use comes from public reports.
 //
 // Amounts are INXT wei as decimal text, days are in UTC, and times are in ms since the epoch.
 
@@ -16,8 +15,6 @@ export interface Receipt {
   readonly unit: string
   readonly amount: number
   readonly wei: string
-  /** Whether other edges' reports support the amount. */
-  readonly isConfirmed: boolean
 }
 
 export interface UseOfDay {
@@ -62,17 +59,10 @@ export interface AccountDetails {
   }[]
 }
 
-export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'monthWei' | 'days'> {
+export interface EarningsOverview extends Pick<EarningsDetails, 'monthWei' | 'days'> {
   readonly peerKey: string
   readonly address: string
   readonly paidWei: string
-  /** Null, like `lostWei`, if usage is private. */
-  readonly dueWei: string | null
-  readonly lostWei: string | null
-  /** Periods of the last week in which other edges' reports list this edge. Both are 0 without public reports. */
-  readonly seen: { readonly periods: number; readonly of: number }
-  /** Number of other edges that reported correct data from this edge. Both are 0 without public reports. */
-  readonly verified: { readonly by: number; readonly of: number }
   /** Why `days` and `monthWei` are based only on the on-chain bills. */
   readonly withheld?: string
   /** Why the sums may lack bills. */
@@ -96,11 +86,11 @@ export interface EarningsDetails {
 export const shownS = 30 * 86_400
 const dayS = 86_400
 /** A bill on the chain does not name the sites. */
-export const allSites = 'all sites'
+const allSites = 'all sites'
 
 const dayOf = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10)
 
-export interface EdgeCharges {
+interface EdgeCharges {
   readonly address?: string | undefined
   readonly charges: readonly Charge[]
 }
@@ -110,9 +100,7 @@ export function useByDay(edges: readonly EdgeCharges[], now: number): UseOfDay[]
   const parts = edges.flatMap(({ address: edge = '', charges }) =>
     charges
       .filter(({ start }) => start >= now - shownS)
-      .flatMap(({ start, uses, payer, isConfirmed }) =>
-        uses.map(use => ({ ...use, edge, payer, isConfirmed, day: dayOf(start) })),
-      ),
+      .flatMap(({ start, uses, payer }) => uses.map(use => ({ ...use, edge, payer, day: dayOf(start) }))),
   )
   const weiOf = (some: typeof parts): string => `${total(some, ({ cost }) => cost)}`
   const rows = [...Map.groupBy(parts, ({ day, site, service }) => `${day} ${site} ${service}`).values()].map(
@@ -122,14 +110,7 @@ export function useByDay(edges: readonly EdgeCharges[], now: number): UseOfDay[]
       ].map(same => {
         const { edge, payer, unit } = same[0]!
         const amount = same.reduce((sum, part) => sum + part.amount, 0)
-        return {
-          edge,
-          payer,
-          unit,
-          amount,
-          wei: weiOf(same),
-          isConfirmed: same.every(part => part.isConfirmed),
-        }
+        return { edge, payer, unit, amount, wei: weiOf(same) }
       })
       const { day, site, service } = row[0]!
       return { day, site, service, wei: weiOf(row), receipts }

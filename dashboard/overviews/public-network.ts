@@ -44,7 +44,7 @@ export class PublicNetwork {
       async bills(wanted, onMissing) {
         const { payer, since = 0 } = wanted
         const contracts = new PaymentContracts(sources)
-        const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince(payer)))
+        const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince()))
         await count.expect(payer === undefined ? [] : [payer])
         const oldestBlock = addresses.contracts.PaymentAccounts!.blockNumber
         const range = { fromBlock: `0x${oldestBlock.toString(16)}`, toBlock: 'latest' }

@@ -12,7 +12,6 @@
 //   GET /account?address=          balance and bills of an owner; without an address that of the wallet
 //   GET /spending.csv?address=     the bills for a spreadsheet
 //   GET /earnings?edge=            what an edge collected
-//   GET /receipts?day=&site=&service=&address=  what is behind one row of either; or `edge` in place of `address`
 
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -42,7 +41,7 @@ export type { Dashboard }
 const signInPaths = ['/sign-in/text', '/sign-in', '/do/join', '/wallet', '/sign-out']
 /** Routes that use the wallet of this machine, or take a private key. */
 const localSignInPaths = ['/local-wallet', '/sign-in/local', '/sign-in/member']
-const localPaths = [...localSignInPaths, '/account', '/spending.csv', '/earnings', '/receipts']
+const localPaths = [...localSignInPaths, '/account', '/spending.csv', '/earnings']
 /** Routes whose answers every edge gives to unauthenticated clients too. */
 const publicPaths = ['/network', '/why']
 
@@ -75,7 +74,6 @@ export function createDashboard(
     '/domain': ({ name = '', owner = '' }) => network.domain(name, owner),
     '/account': ({ address }) => payments.account(address),
     '/earnings': ({ edge = '' }) => payments.earnings(edge),
-    '/receipts': parameters => payments.receipts(parameters),
   }
 
   const handle = async (request: IngressRequest): Promise<IngressResponse> => {

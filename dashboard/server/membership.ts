@@ -3,7 +3,6 @@
 import { findNetwork, type NetworkOptions } from '../../client/io/find-network.ts'
 import { addressesOf } from '../../client/network/network-profile.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
-import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { isRevokedDevice } from '../../registry-contract/names/rights.ts'
 import type { TeamRights } from '../overviews/network-overview.ts'
@@ -14,7 +13,6 @@ export interface Membership {
   readonly removed?: readonly string[]
   /** The devices among `removed` whose member stays. */
   readonly revokedDevices?: readonly string[]
-  /** Set only for a team. */
   readonly rights?: ReadonlyMap<string, TeamRights>
 }
 
@@ -22,13 +20,8 @@ export interface Membership {
 export async function readMembership(options: NetworkOptions): Promise<Membership | undefined> {
   if ((await addressesOf(await findNetwork(options))).builtIn === undefined) return undefined
   await using chain = await openNetworkChain(options)
-  const team = await readTeam(chain.rpc, chain.addresses)
-  const removed = team?.people.members().flatMap(({ account, isRemoved }) => (isRemoved ? account : [])) ?? []
-  const roster = team?.rosterOf()
-  if (roster === undefined) {
-    const list = await new Members(chain.reader, chain.addresses).list()
-    return { members: list.map(({ account }) => account), removed }
-  }
+  const roster = (await readTeam(chain.rpc, chain.addresses))!.people
+  const removed = roster.members().flatMap(({ account, isRemoved }) => (isRemoved ? account : []))
   const keysOf = Map.groupBy([...roster.keys(), ...roster.deployKeys()], ({ sponsor }) =>
     roster.memberOf(sponsor),
   )

@@ -2,12 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Steps } from '../../client/operations/progress.ts'
-import {
-  collectsSomething,
-  type Unpaid,
-  unpaidByReports,
-  unpaidOnTerms,
-} from '../../client/payments/claims.ts'
+import { collectsSomething, type Unpaid, unpaidOf } from '../../client/payments/claims.ts'
 import { type AccountPlan, newestTime, OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { Statements } from '../../client/payments/statements.ts'
@@ -77,22 +72,19 @@ export class PaymentActions {
     const contracts = new PaymentContracts(chain)
     const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
     const edge = { ...own, ...(await contracts.entryOf(own.peerKey, own.owner)), address: own.addresses[0]! }
-    await using statements = (await contracts.takesVouchers())
-      ? undefined
-      : await Statements.open(chain, wallet)
+    contracts.requireTerms()
+    await using statements = await Statements.open(chain, wallet)
     const read = async (): Promise<Unpaid & { charges: readonly Charge[] }> => {
-      if (statements === undefined) return unpaidByReports(chain, contracts, edge, time)
       const all = await statements.all(edge)
       const dues = all.map(({ payer, periods, standing }) => dueOf(payer, periods, standing, time))
       const charges = all.flatMap(({ periods, standing }) =>
         periods.map(period => chargeOf(period, standing)),
       )
-      return { ...unpaidOnTerms(contracts, edge, dues), charges }
+      return { ...unpaidOf(contracts, edge, dues), charges }
     }
     const before = await this.#steps.step('the edge sends its statement', read)
     const claims = isCollecting ? before.claims.filter(collectsSomething) : []
-    for (const { prepare } of claims)
-      await this.#steps.step('the claim is paid', async () => wallet.send(await prepare()))
+    for (const { call } of claims) await this.#steps.step('the claim is paid', () => wallet.send(call))
     const after = claims.length === 0 ? before : await read()
     return { ...detailEarnings(address, after, time), claims: claims.length }
   }

@@ -1,7 +1,7 @@
 // Answers of the dashboard about accounts and earnings.
 
 import { LRUCache } from 'lru-cache'
-import { countedEdges, listEdges } from '../../client/edges/registry-from-edges.ts'
+import { listEdges } from '../../client/edges/registry-from-edges.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
 import { billSourceOf } from '../../client/payments/verify-bills.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
@@ -9,9 +9,8 @@ import { openNetworkChain, type WalletChoice } from '../../client/wallet/network
 import { requireAddress } from '../../client/wallet/parse-address.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
-import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import { PaymentOverviews } from '../overviews/payment-overviews.ts'
-import type { AccountOverview, EarningsOverview, Receipt } from '../overviews/payment-sums.ts'
+import type { AccountOverview, EarningsOverview } from '../overviews/payment-sums.ts'
 
 /** Methods throw the Faults of `PaymentOverviews`. */
 export class PaymentAnswers {
@@ -33,12 +32,6 @@ export class PaymentAnswers {
 
   earnings(edge: string): Promise<EarningsOverview> {
     return this.#shared(`edge ${edge}`, (chain, nowS) => overviewsOn(chain).earnings(edge, nowS))
-  }
-
-  receipts({ day = '', site = '', service = '', address, edge }: NodeJS.Dict<string>): Promise<Receipt[]> {
-    const payer = address ? requireAddress(address.toLowerCase(), 'an address') : undefined
-    const request = { day, site, service, payer, edge: edge || undefined }
-    return this.#shared(JSON.stringify(request), (chain, nowS) => overviewsOn(chain).receipts(request, nowS))
   }
 
   /** Call this after a payment, so that the next answer shows it. */
@@ -64,7 +57,6 @@ function overviewsOn(chain: OpenChain): PaymentOverviews {
     addresses,
     registeredEdges: () => listEdges(chain),
     bills: (wanted, onMissing) => billsOn(billSourceOf(chain, onMissing), wanted),
-    vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await countedEdges(chain))),
   })
 }
 

@@ -95,7 +95,7 @@ export const actions: Readonly<Record<string, Action>> = {
     changeAccount(context, account => account.deposit(requireAmount(textOf(amount)))),
 
   'set-daily-max': (context, { amount }) =>
-    changeAccount(context, account => account.setRules(requireAmount(textOf(amount)))),
+    changeAccount(context, account => account.setDailyMax(requireAmount(textOf(amount)))),
 
   /** Without an amount, takes the withdrawal that is due, or announces one of everything. */
   withdraw: (context, { amount }) =>

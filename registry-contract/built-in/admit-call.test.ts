@@ -13,7 +13,6 @@ import type { Sites, TeamChange, TeamRole } from '../names/team-change.ts'
 import { authorOf } from './io/describe-changes.ts'
 import { newInvitation } from './io/members.ts'
 import { newPrivateKey, type TestEdge, TestNetwork } from './io/testing-network.ts'
-import { restoredDomainsMark } from './team-calls.ts'
 import { teamCall } from './team-changes.ts'
 
 const content = (digit: string): string => `0xe30101701220${digit.repeat(64)}`
@@ -110,7 +109,11 @@ describe('a network that converts to a team', () => {
 
   test('no name leaves the team', async () => {
     await assert.rejects(names(ada).transfer('shop', bob.address), /cannot be transferred/)
-    await assert.rejects(network.members(founder).assign(founder, 'shop', bob.address), /need no new owner/)
+    const data = new Interface(['function assign(bytes32, address)']).encodeFunctionData('assign', [
+      childNode(network.addresses.suffixNode, 'shop'),
+      bob.address,
+    ])
+    await assert.rejects(founder.send({ to: network.addresses.builtIn!.members, data }), /need no new owner/)
   })
 
   test('a key publishes and registers its own sites, until it is revoked', async () => {
@@ -181,17 +184,7 @@ describe('a network that converts to a team', () => {
     const restored = await team()
     assert.equal(restored.claims()[0]!.owner, ada.address)
     assert.equal(authorOf(restored.people.history.at(-1)!), bob.address)
-    assert.deepEqual([restored.released(), restored.restoredDomains()], [[], domains])
-  })
-
-  test('an edge of release 0.6.0 cannot join while the team has a restored domain', async () => {
-    const wallet = await stranger()
-    const invitation = newInvitation('edge', 1, 1)
-    await network.members(founder).invite(founder, invitation)
-    const send: Wallet['send'] = call =>
-      wallet.send({ ...call, data: call.data.replace(restoredDomainsMark, '') })
-    const earlier = { address: wallet.address, send } as Wallet
-    await assert.rejects(network.members(wallet).join(earlier, invitation, 'edge', 'old'), /release 0\.6\.0/)
+    assert.deepEqual(restored.released(), [])
   })
 
   test('a viewer changes nothing, and the invitations of a former administrator are void', async () => {

@@ -16,7 +16,7 @@ import type { TeamChange } from '../names/team-change.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
 import type { ChainRules, MessageCall } from './evm.ts'
 import { roles } from './invitation.ts'
-import { addedDomainsMark, invitationIn, isClaimChange, restoredDomainsMark } from './team-calls.ts'
+import { invitationIn, isClaimChange } from './team-calls.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface Admission extends ChainRules {
@@ -41,8 +41,6 @@ export function admitCall(admission: Admission, call: MessageCall): string | und
 const roleHint =
   'An administrator gives rights to a site with `inxt network role`, and `inxt key new` creates keys.'
 
-const installHint = 'Install the version of the other edges on this server, and run the command again.'
-
 function denied(what: string, { hint = roleHint } = {}): Fault {
   return new Fault('access/denied', what, { meaning: 'Nothing was changed.', hint })
 }
@@ -54,7 +52,7 @@ function admitChange({ team, sequencer, now }: Admission, { from, data }: Messag
   if (team.rosterOf() === undefined) {
     if (change.kind === 'founded' && from === sequencer) return from
     throw denied('the network has no roles and keys yet', {
-      hint: 'Run `inxt network convert` on the sequencer.',
+      hint: 'Upgrade the sequencer. It then converts the network.',
     })
   }
   const refusal = changeRefusal(team, from, from, change, now) ?? restoreRefusal(team, change)
@@ -122,20 +120,14 @@ function admitToMembers(request: Request): string | undefined {
 
 function admitGuest({ admission, roster, call, values }: Request): undefined {
   const isEdge = numberAt(values, 0) === roles.indexOf('edge')
-  if (isEdge && !call.data.includes(addedDomainsMark))
-    throw denied('an edge of release 0.5.0 or earlier is too old for this network', { hint: installHint })
   if (roster.devices.get(call.from) !== undefined)
     throw denied('this key is or was a device of a member', { hint: 'Join with a new key.' })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
   // The contract refuses a non-member, who must not learn which names exist.
   if (invitation === undefined) return undefined
   if (!invitation.isEnded) {
-    if (isEdge && !call.data.includes(restoredDomainsMark) && admission.team.restoredDomains().length > 0)
-      throw denied('this network has restored domains that an edge of release 0.6.0 would deny', {
-        hint: installHint,
-      })
     const others = roster.members().filter(({ isRemoved, account }) => !isRemoved && account !== call.from)
-    // A reinstalled server joins before its former edge is removed.
+    // A reinstalled server joins before its stale registration is removed.
     if (!isEdge && isTaken(textAt(values, 1), others)) throw nameTaken(textAt(values, 1))
     return undefined
   }

@@ -27,9 +27,9 @@ export interface Invitation {
   readonly authority: string
   /** Contact that a new edge gives the certificate authority. May be empty. */
   readonly contact: string
-  /** Networks in which a new edge allows origins. Release 0.3.0 neither writes nor reads them. */
+  /** Networks in which a new edge allows origins. */
   readonly privateNetworks?: string | undefined
-  /** Lets a guest find and verify later edges. Release 0.3.0 neither writes nor reads it. */
+  /** Lets a guest find and verify later edges. */
   readonly chain?: ChainMarks
 }
 

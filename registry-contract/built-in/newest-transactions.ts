@@ -62,8 +62,5 @@ export async function* newestTransactions(
 async function ask(rpc: Pick<Rpc, 'request'>, filter: NewestFilter): Promise<PastTransaction[]> {
   const answer = await rpc.request(newestMethod, [filter])
   if ('result' in answer) return answer.result as PastTransaction[]
-  throw new Fault('chain/unreachable', `The built-in chain refused ${newestMethod}.`, {
-    meaning: 'Edges of release 0.3.0 cannot list the changes of a network.',
-    hint: '`inxt status` shows the version of each edge.',
-  })
+  throw new Fault('chain/unreachable', `The built-in chain refused ${newestMethod}.`)
 }

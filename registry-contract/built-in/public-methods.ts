@@ -1,4 +1,4 @@
-// The part of the built-in chain that stays public when a network requires keys: enough to find its edges, and to
+// The part of the built-in chain that is public: enough to find its edges, and to
 // resolve a name that one knows.
 
 import * as v from 'valibot'
@@ -6,7 +6,7 @@ import type { Addresses } from '../deployment/contract-addresses.ts'
 import type { Rpc } from '../io/rpc-endpoint.ts'
 import type { RpcRequest } from './signatures.ts'
 
-/** Returns a `ReadAccess`. Edges of release 0.4.0 lack the method. */
+/** Returns a `ReadAccess`. */
 export const accessMethod = 'inxt_readAccess'
 /**
  * Takes the node of a name, and returns its present `ProvenName`, or null while the chain is public. A storage proof
@@ -14,7 +14,7 @@ export const accessMethod = 'inxt_readAccess'
  */
 export const nameMethod = 'inxt_name'
 
-/** `granted` and `denied` mean that the network requires keys. */
+/** `public` means that the sequencer has not converted the network yet. */
 export type ReadAccess = 'public' | 'granted' | 'denied'
 
 /** Faults of the chain. */

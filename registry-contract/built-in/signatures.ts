@@ -1,4 +1,4 @@
-// Signatures of edges on the built-in chain. Messages have their own, because release 0.4.0 sends them over plain HTTP.
+// Signatures of edges on the built-in chain. Messages have their own, so that they hold on any transport.
 
 import { type KeyObject, sign } from 'node:crypto'
 import type { Envelope } from '../../base/api/chain.ts'

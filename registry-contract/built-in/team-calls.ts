@@ -4,7 +4,7 @@
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { decodeEvent, type Log } from '../names/decode-events.ts'
-import { type ClaimEntry, noSite } from '../names/domain-claims.ts'
+import { noSite } from '../names/domain-claims.ts'
 import { domainOfSpelling } from '../names/domain-spelling.ts'
 import { eventsOf } from '../names/event-signatures.ts'
 import type { TeamEvent } from '../names/team.ts'
@@ -27,24 +27,17 @@ const hashOf = (text: string): string => toHex(keccak_256(utf8(text)))
 const join = selector('join(uint8,string,bytes)')
 const invite = selector('invite((address,uint8,uint40,uint32))')
 const remove = selector('remove(address)')
-/** Appended to the arguments of `assign`. Without it, an assignment counts as a sale, as in release 0.3.0. */
-export const inheritanceMark = hashOf('INXT inheritance')
-/** Appended to the arguments of `join` if the new edge can verify the blocks of a team. */
+/** Follows the arguments of `assign` in old blocks. Without it, an assignment counts as a sale. */
+const inheritanceMark = hashOf('INXT inheritance')
+/** Release 0.9.0 demands these two marks after the arguments of an edge's `join`. */
+export const joinMarks = hashOf('INXT edge for restored domains') + hashOf('INXT edge for added domains')
+/** Ends an edge's `join`. */
 export const teamEdgeMark = hashOf('INXT edge of a team')
-/** In a `join`, it precedes the other marks if the new edge knows added domains, shared name servers and devices. */
-export const addedDomainsMark = hashOf('INXT edge for added domains')
-/** In a `join`, it precedes `addedDomainsMark` if the new edge knows the `owner` of added domains. */
-export const restoredDomainsMark = hashOf('INXT edge for restored domains')
 /** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
 export const staleKeyMark = hashOf('INXT replaces an edge')
 const inheritance = new RegExp(`^${selector('assign(bytes32,address)')}.{128}${inheritanceMark}$`)
-/** The view `edges` changes nothing. The claimant, the domain and the site follow. */
+/** In old blocks, moves an inherited claim. The view changes nothing. The claimant, the domain and the site follow. */
 const claimChange = selector('edges()') + hashOf('INXT change of an inherited claim')
-
-/** Returns the data of the call by which the holder of a claim moves it to a site, or releases it without one. */
-export function claimChangeData({ owner, domain }: ClaimEntry, site?: string): string {
-  return claimChange + owner.slice(2) + domain.slice(2) + (site ?? noSite).slice(2)
-}
 
 /** Returns whether a call moves or releases an inherited claim. */
 export const isClaimChange = (data: string): boolean => data.startsWith(claimChange)
@@ -108,7 +101,7 @@ function eventOfCall(
 ): TeamEvent | undefined {
   if (to === teamAddress) {
     const change = changeIn(input)
-    // Commands of release 0.6.0 read these events too, and take `by` for the owner of the claims.
+    // `by` becomes the owner of the claims.
     if (change?.kind === 'domainsAdded' && change.owner !== undefined)
       return { block, kind: 'changed', change, by: change.owner, sender: from }
     return change && { block, kind: 'changed', change, by: from }

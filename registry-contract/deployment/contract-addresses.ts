@@ -1,8 +1,8 @@
 // Addresses of the contracts of one chain: what an edge needs to follow them, and a wallet to use them.
 //
 // The deployment writes one file for each chain. It contains the hash of the code at each address, because a chain may
-// have been started again, or be another one. Files of the first deployment have no `format`; their contracts have
-// other functions and events, and edges and commands still work with them (docs/decisions/0016).
+// have been started again, or be another one. Deployed contracts cannot change, so the file also says which kind they
+// are. Edges serve the names of every kind, and owners can withdraw their money (docs/decisions/0016).
 
 import { Fault } from '../../base/fault.ts'
 import { isPrivateNetwork } from './known-chains.ts'
@@ -29,16 +29,16 @@ export type ContractName = (typeof contractNames)[number]
 /** Contracts that not every deployment has. */
 type OptionalName = 'TokenSale' | 'Treasury' | 'NameResolver' | 'TeamRegistry' | PaymentName
 
-/** Both or none: earlier deployments have no payments for edges. */
+/** Both or none: a network may have no payments for edges. */
 const paymentNames = ['PaymentAccounts', 'EdgePayments'] as const
 type PaymentName = (typeof paymentNames)[number]
 
 export interface Addresses {
-  /** 1 for the first deployment. */
+  /** 1 for the first deployment, whose file has none. Its contracts have other functions and events. */
   readonly format: 1 | 2
-  /** Absent if EdgePayments is that of release 0.2.0. */
+  /** Absent if EdgePayments takes vouchers, which no edge can make. */
   readonly paymentFormat?: 2
-  /** Address of release 0.2.0's EdgePayments, if it was replaced. Pays until its notice period ends. */
+  /** Address of a replaced EdgePayments that took vouchers. Its charges stay in the logs of the accounts. */
   readonly voucherContract?: string
   readonly chainId: number
   /** Parent domain of all names: `inxt`, or a domain of several labels. */
@@ -116,6 +116,19 @@ export function parseAddresses(value: unknown, file: string): Addresses {
   throw new Fault('state/broken', `${file} has no valid ${missing}.`, {
     hint: 'Get the file from the operator of the network again, or restore it from a backup.',
   })
+}
+
+/** The refusal of an operation that the deployed contracts do not support. `what` is a plural noun. */
+export function outdatedContracts(what: string): Fault {
+  return new Fault('input/invalid', `the contracts of this network are too old for ${what}`, {
+    meaning: 'Edges serve its names. Owners can renew them, and withdraw their deposits and stakes.',
+    hint: 'See "Outdated contracts" in docs/reference/contracts.md.',
+  })
+}
+
+/** Fault input/invalid in the first deployment. */
+export function requireCurrentFormat({ format }: Pick<Addresses, 'format'>, what: string): void {
+  if (format === 1) throw outdatedContracts(what)
 }
 
 /** Names a network in signed texts, because a wallet may own the same name in several networks. */

@@ -6,7 +6,6 @@
 
 const permit = 'function permit(uint256 value, uint256 deadline, uint8 v, bytes32 r, bytes32 s)'
 const multicall = 'function multicall(bytes[] data) returns (bytes[] results)'
-const transfer = 'function safeTransferFrom(address from, address to, uint256 tokenId)'
 const setHashes = [
   'function setContenthash(bytes32 node, bytes hash)',
   'function setZonehash(bytes32 node, bytes hash)',
@@ -16,14 +15,13 @@ export const registryCalls = [
   ...setHashes,
   'function setContentDelegate(bytes32 node, address delegate)',
   'function setZoneDelegate(bytes32 node, address delegate)',
-  transfer,
+  'function safeTransferFrom(address from, address to, uint256 tokenId)',
   'function record(bytes32 node) view returns (address owner_, address contentDelegate, address zoneDelegate, ' +
     'uint64 expiresAt_, uint64 sequence, bytes contenthash_, bytes zonehash_)',
 ] as const
 
 export const firstRegistryCalls = [
   ...setHashes,
-  'function setDelegate(bytes32 node, address delegate_)',
   'function record(bytes32 node) view returns (address owner_, address delegate_, uint64 expiresAt_, ' +
     'uint64 sequence_, bytes contenthash_, bytes zonehash_)',
 ] as const
@@ -49,11 +47,7 @@ export const registrarCalls = [
   'function treasury() view returns (address)',
 ] as const
 
-export const firstRegistrarCalls = [
-  ...purchases,
-  'function renew(string label, uint256 terms)',
-  transfer,
-] as const
+export const firstRegistrarCalls = [...purchases, 'function renew(string label, uint256 terms)'] as const
 
 /** Identical in both deployments. */
 export const claimCalls = [
@@ -92,7 +86,6 @@ export const edgeCalls = [
 
 export const firstEdgeCalls = [
   ...leaving,
-  `function register(bytes32 peerKey, address operatorKey, ${endpoint} endpoint, uint96 stake)`,
   `function update(bytes32 peerKey, address operatorKey, ${endpoint} endpoint)`,
   'function edge(bytes32 peerKey) view returns ((address owner, uint96 stake, address operatorKey, bytes4 ipv4, ' +
     'uint16 dnsPort, uint16 httpPort, uint16 httpsPort, uint16 overlayPort, bytes16 ipv6, uint40 withdrawableAt))',
@@ -108,18 +101,14 @@ export const slashCalls = [
   `function report(${statement} statement, address owner, bytes signature, ${evidencePart} part)`,
 ] as const
 
-const approvers = '(uint8 needed, address[] keys)'
-
 export const accountCalls = [
   'function deposit(address payer, uint96 amount)',
   'function setDailyMax(uint96 dailyMax)',
-  `function setApprovers(${approvers} approvers)`,
   'function announceWithdrawal(uint96 amount)',
   'function withdraw() returns (uint96 amount)',
   'function account(address payer) view returns ((uint96 balance, uint96 allowance, uint40 accruedAt, ' +
     'uint24 sequence, uint96 dailyMax, uint96 leaving, uint40 withdrawableAt, bytes24 approvers, ' +
     'uint40 approversFrom, bytes24 formerApprovers, uint40 formerFrom))',
-  `function approversOf(bytes24 id) view returns (${approvers})`,
   permit,
   multicall,
 ] as const
@@ -130,7 +119,6 @@ export const edgePaymentCalls = [
   `function setTerms(uint40 since, uint128[4] pricesMax, ${limits})`,
   'function acceptName(uint40 since, bytes32 node)',
   `function termsOf(address payer) view returns ((uint40 from, uint128[4] pricesMax, ${limits}))`,
-  'function burnedBips() view returns (uint256)',
   multicall,
 ] as const
 
@@ -287,13 +275,9 @@ export const errorTexts = [
 
 /** Errors that only the first deployment has. */
 export const firstErrorTexts = [
-  'error BytesMismatch(bytes32 served, bytes32 presented)',
-  'error CommitmentExists(bytes32 commitment, uint256 madeAt)',
   'error EdgeOwnerMismatch(bytes32 peerKey, address owner, address caller)',
   'error EdgeUnknown(bytes32 peerKey)',
   'error NameTermExceeded(bytes32 node, uint64 expiresAt, uint64 expiresAtMax)',
-  'error PolicyMismatch(address policy, address caller)',
-  'error RegistrarMismatch(address registrar, address caller)',
   'error SiteZero()',
   'error TermsInvalid(uint256 terms, uint256 termsMax)',
 ] as const
@@ -307,7 +291,6 @@ export const memberCalls = [
   'function join(uint8 role, string name, bytes signature)',
   `function registerEdge(bytes32 peerKey, ${endpoint} endpoint, ${proof})`,
   'function remove(address account)',
-  'function assign(bytes32 node, address to)',
   'function members() view returns ' +
     '((address account, uint8 role, address invitation, bytes32 peerKey, string name)[] list)',
   `function invitations() view returns (${invitation}[] list)`,

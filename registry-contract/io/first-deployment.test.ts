@@ -1,5 +1,5 @@
-// A network whose contracts were deployed by the first release (commit 97878b6) keeps working: its address file, the
-// registry of its edges on disk, and its names, claims, edges and stakes. The fixture is what that release wrote.
+// A network whose contracts were deployed by the first release (commit 97878b6) keeps its names, and its edges get
+// their stakes back. Other changes are refused. The fixture is what that release wrote.
 
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { fromHex } from '../../base/bytes.ts'
-import { type Fault, isFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { childNode } from '../names/label.ts'
@@ -21,12 +20,13 @@ import { type Follower, followChain } from './follow-chain.ts'
 import { createRpc, type Rpc } from './json-rpc.ts'
 import { nameHistory } from './name-history.ts'
 import { proveName } from './request-proof.ts'
-import { claimCall, claimOf, claimsOn, edgesOn, labelOn } from './wallet/domain-claim-transactions.ts'
+import { claimsOn, edgesOn, labelOn } from './wallet/domain-claim-transactions.ts'
 import { createEdgeTransactions } from './wallet/edge-transactions.ts'
 import { NameTransactions } from './wallet/name-transactions.ts'
 import { createWallet, type Wallet } from './wallet/wallet.ts'
 
 const fixture = new URL('../test/first-deployment.json.gz', import.meta.url)
+const tooOld = { code: 'input/invalid', message: /^the contracts of this network are too old for/ }
 const site = (byte: string): string => `0xe30101701220${byte.repeat(32)}`
 
 describe('the first deployment', () => {
@@ -78,36 +78,35 @@ describe('the first deployment', () => {
     await follower.caughtUp(30_000)
   })
 
-  test('its names are registered, updated, renewed, transferred and proven', async () => {
-    const [alice, bob, carol] = names as [NameTransactions, NameTransactions, NameTransactions]
+  test('its names are updated and proven', async () => {
+    const [alice, , carol] = names as [NameTransactions, NameTransactions, NameTransactions]
     await carol.setContenthash('mysite', site('d4'))
-    await alice.setDelegate('mysite', people[1]!.address)
-    await bob.setZonehash('mysite', '0x')
-    await assert.rejects(alice.setZoneDelegate('mysite', carol.address), (error: Fault) =>
-      isFault(error, 'input/invalid'),
+    await eventually(
+      'the update is followed',
+      () => follower.registry.lookup('mysite', 0)!.contenthash === site('d4'),
     )
-    await alice.register('second', { contenthash: site('e5') })
-    await bob.renew('second', 2)
-    await eventually('the renewal is followed', () => follower.registry.lookup('second', 0)?.sequence === 3)
-    assert.equal(follower.registry.lookup('mysite', 0)!.contenthash, site('d4'))
     const { address: registry, codeHash } = addresses.contracts.NameRegistry
     const node = childNode(addresses.suffixNode, 'mysite')
     const headers = createQuorumHeaders({ endpoints: [rpc], depth: 0 })
     const { bytes } = await headers.newest(4e12)
     const { record } = await proveName(rpc, bytes, { registry, codeHash, node })
     assert.deepEqual({ ...record, block: undefined }, { ...(await alice.record('mysite')), block: undefined })
-    assert.equal((await nameHistory(rpc, addresses, node, 0)).length, 7)
+    assert.equal((await nameHistory(rpc, addresses, node, 0)).length, 5)
     assert.equal(await labelOn(rpc, addresses, node), 'mysite')
   })
 
-  test('its claims end when the site is transferred, and can be made again', async () => {
-    const [alice] = people as [Wallet]
+  test('other changes get one refusal, and nothing is sent', async () => {
+    const [alice, bob] = names as [NameTransactions, NameTransactions]
+    const nonce = await people[0]!.nonce()
+    for (const change of [
+      () => alice.register('second'),
+      () => alice.transfer('mysite', bob.address),
+      () => alice.setDelegate('mysite', bob.address),
+      () => alice.setZoneDelegate('mysite', bob.address),
+    ])
+      await assert.rejects(change, tooOld)
+    assert.equal(await people[0]!.nonce(), nonce)
     assert.equal((await claimsOn(rpc, addresses, 'shop.example')).length, 1)
-    await names[0]!.transfer('mysite', people[1]!.address)
-    await eventually('the claim ends', () => follower.registry.claims().length === 0)
-    assert.deepEqual(await claimsOn(rpc, addresses, 'shop.example'), [])
-    await alice.send(claimCall(addresses, claimOf(addresses, 'shop.example', alice.address, 'second')))
-    await eventually('the claim is made', () => follower.registry.claims().length === 1)
   })
 
   test('its edges update their entry, leave, and get their stake back', async () => {
@@ -125,7 +124,15 @@ describe('the first deployment', () => {
     await rpc.call('evm_mine', [])
     await wallet.send(operator.calls.withdraw(key.peerKey))
     assert.equal((await operator.edgeState(key.peerKey)).owner, undefined)
-    await operator.registerEdge(place, sign)
-    await eventually('the edge returns', () => follower.registry.edges().length === 1)
+    await assert.rejects(operator.registerEdge(place, sign), tooOld)
+  })
+
+  test('its names are renewed', async () => {
+    const { expiresAt } = await names[0]!.record('mysite')
+    // The name is paid for the longest term.
+    await rpc.call('evm_increaseTime', [2 * 366 * 86_400])
+    await rpc.call('evm_mine', [])
+    await names[1]!.renew('mysite', 1)
+    assert.ok((await names[0]!.record('mysite')).expiresAt > expiresAt)
   })
 })

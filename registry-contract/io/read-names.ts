@@ -70,7 +70,7 @@ export async function readNames(source: Source, labels: readonly string[]): Prom
   return names
 }
 
-/** Returns undefined on an open network, and if the edge that answers is of release 0.3.0. Faults of the chain. */
+/** Returns undefined on an open network. Faults of the chain. */
 export async function namesFromEvents(
   { rpc, addresses }: Omit<Source, 'reader'>,
   labels: readonly string[],
@@ -83,10 +83,8 @@ export async function namesFromEvents(
   for (let i = 0; i < nodes.length; i += subjectsMax) {
     const params = [addresses.contracts.NameRegistry.address, nodes.slice(i, i + subjectsMax)]
     const answer = await rpc.request(latestLogsMethod, params)
-    if ('refusal' in answer) {
-      if (answer.refusal.code === -32601) return undefined
+    if ('refusal' in answer)
       throw new Fault('chain/unreachable', `The built-in chain refused ${latestLogsMethod}.`)
-    }
     for (const log of parse(latestLogs, answer.result, 'bytes/malformed', 'the events of names')) {
       const name = names.get(log.topics[1] ?? '')
       if (name !== undefined) names.set(name.node, withEvent(name, log))

@@ -21,17 +21,13 @@ export interface TeamEvents {
   readonly ownDomains?: readonly string[]
 }
 
-/** Returns undefined for the answer of an edge of release 0.3.0. Fault chain/unreachable. */
-export function teamEventsIn(answer: RpcAnswer): TeamEvents | undefined {
+/** Fault chain/unreachable. */
+export function teamEventsIn(answer: RpcAnswer): TeamEvents {
   if ('result' in answer) return answer.result as TeamEvents
-  if (answer.refusal.code === -32601) return undefined
   throw new Fault('chain/unreachable', `The built-in chain refused ${teamMethod}.`)
 }
 
-/**
- * On an open network, it reads the teams among `owners`. Returns undefined there if none is named, and if the edge that
- * answers is of release 0.3.0. Faults of the chain.
- */
+/** On an open network, reads the teams among `owners`, and returns undefined if none is named. Faults of the chain. */
 export async function readTeam(
   rpc: Pick<Rpc, 'request' | 'call'>,
   { builtIn, contracts }: Addresses,

@@ -9,6 +9,9 @@ export interface RpcRefusal {
 
 export type RpcAnswer = { readonly result: unknown } | { readonly refusal: RpcRefusal }
 
+/** As the second parameter of `eth_sendRawTransaction`, asks the built-in chain for the receipt instead of the hash. */
+export const withReceipt = 'receipt'
+
 export interface Rpc {
   /** The URL may contain a key, so show `host` to people. */
   readonly url: string

@@ -2,8 +2,7 @@
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { toHex, utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
-import type { Addresses } from '../deployment/contract-addresses.ts'
+import { type Addresses, outdatedContracts } from '../deployment/contract-addresses.ts'
 import { decodeTuple, encodeTuple, formOf } from '../names/abi.ts'
 import { childNode } from '../names/label.ts'
 import { parseData } from '../sync/parse-answers.ts'
@@ -37,7 +36,7 @@ export function textRecordsAt(rpc: Pick<Rpc, 'call'>, { contracts, suffixNode }:
   }
 }
 
-/** Returns the transaction by which the owner sets a record. Fault chain/mismatch in the first deployment. */
+/** Returns the transaction by which the owner sets a record. Fault input/invalid in the first deployment. */
 export function setTextCall(
   { contracts, suffixNode }: Addresses,
   label: string,
@@ -45,10 +44,7 @@ export function setTextCall(
   text: string,
 ): Call {
   const to = contracts.NameResolver?.address
-  if (to === undefined)
-    throw new Fault('chain/mismatch', 'the contracts of this network cannot store access rules', {
-      hint: 'They are of the first deployment. Use a network with newer contracts.',
-    })
+  if (to === undefined) throw outdatedContracts('access rules')
   return {
     to,
     data: callData('setText', ['bytes32', 'string', 'string'], [childNode(suffixNode, label), key, text]),

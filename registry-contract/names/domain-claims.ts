@@ -69,7 +69,7 @@ export class Claim implements ClaimEntry {
     return tokenOf(this.domain, this.owner)
   }
 
-  /** Returns the stored fields. The name is spelled as on chain, because release 0.5.0 reads only host names. */
+  /** Returns the stored fields. The name is spelled as on chain. */
   toJSON(): Pick<ClaimEntry, 'name' | 'owner' | 'site'> {
     const { name, owner, site } = this
     return { name: claimSpelling(name), owner, site }

@@ -19,7 +19,7 @@ export function domainRefusal(team: Team, account: string | undefined, domain: C
 
 /**
  * Returns why an account may not show `site` at a further host of a domain, or undefined. Domains that were only
- * claimed keep the rule of release 0.5.0, and may show every site of the team.
+ * claimed may show every site of the team.
  */
 export function siteRecordRefusal(
   team: Team,

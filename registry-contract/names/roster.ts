@@ -81,19 +81,14 @@ export class Roster {
   readonly #history: RosterEvent[] = []
   readonly #everAdministrators = new Set<string>()
   #creation: Extract<TeamChange, { kind: 'founded' }> | undefined
-  #requiresKeys = false
 
   constructor(events: readonly RosterEvent[] = []) {
     for (const event of events) this.apply(event)
   }
 
-  /** Undefined in a private network of release 0.3.0 until it is converted. */
+  /** Undefined in the blocks before a conversion (migrations/private-network.ts). */
   get creation(): Extract<TeamChange, { kind: 'founded' }> | undefined {
     return this.#creation
-  }
-
-  get requiresKeys(): boolean {
-    return this.#requiresKeys
   }
 
   /** Oldest first. */
@@ -304,8 +299,6 @@ export class Roster {
         for (const account of change.administrators) this.#setRole(account, 'administrator', 'all')
         break
       case 'keysRequired':
-        this.#requiresKeys = true
-        break
       case 'domainsAdded':
       case 'domainsRemoved':
         break

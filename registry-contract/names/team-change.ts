@@ -49,11 +49,11 @@ export const teamChangeSchema = v.variant('kind', [
     kind: v.literal('founded'),
     administrators: v.pipe(v.array(account), v.maxLength(listMax)),
   }),
-  /** Members, history, lists of sites, zones and images need a key from here on. */
+  /** Release 0.9.0 demands this mark. Every team requires keys, with or without it. */
   v.strictObject({ kind: v.literal('keysRequired') }),
   /**
    * The edges answer for these domains without a token. A domain that has a claim keeps its site. With `owner`, the
-   * released claims of that account return. Release 0.6.0 ignores a change with this field.
+   * released claims of that account return.
    */
   v.strictObject({ kind: v.literal('domainsAdded'), domains, owner: v.optional(account) }),
   /** Applies to domains without a site. The others are released through the contract. */
@@ -61,8 +61,7 @@ export const teamChangeSchema = v.variant('kind', [
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
   /**
-   * Adds sites for a publisher who is limited to named sites, and domains for such a member or invitation. `invited`
-   * and `role` cannot get a field for domains: release 0.6.0 would skip the whole change, and leave all sites open.
+   * Adds sites for a publisher who is limited to named sites, and domains for such a member or invitation.
    */
   v.strictObject({
     kind: v.literal('granted'),

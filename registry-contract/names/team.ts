@@ -2,17 +2,22 @@
 //
 // All of it follows from events of the chain in their order, so an edge that joins later gets the same result. An open
 // network has no such events.
+//
+// The signed chain of a network of release 0.3.0 has blocks from before it was a team, whose rules still apply to them:
+// - Each name had one owner. An `assign` with the inheritance mark passed on its data and secrets. One without the mark
+//   was a sale, whose buyer began with empty data, and what the buyer has stored since must not be replaced.
+// - A claim stayed under the account that made it, because its token, name servers and log depend on that account. The
+//   heir became its holder. Edges still accept the signatures of former holders from each other.
 
 import { Claim, type ClaimEntry, claimKey, noSite } from './domain-claims.ts'
 import { Roster, type RosterEvent } from './roster.ts'
-import type { TeamChange } from './team-change.ts'
 
 /** Accounts, nodes and hashes of domains are 0x and lower-case hexadecimal digits. */
 export type TeamEvent = Exclude<RosterEvent, { kind: 'delegated' }> | PropertyEvent
 
 type PropertyEvent = { readonly block: number; readonly at?: number } & (
   | { readonly kind: 'delegated'; readonly site: string; readonly account: string; readonly by: string }
-  /** A name is `acquired` by a registration, a transfer or an assignment of release 0.3.0. */
+  /** A name is `acquired` by a registration, a transfer or an assignment without the inheritance mark. */
   | {
       readonly kind: 'acquired' | 'inherited'
       readonly site: string
@@ -63,7 +68,6 @@ export class Team {
   readonly #signers = new Map<string, readonly string[]>()
   /** By domain, the last release of each owner, newest first. */
   readonly #releases = new Map<string, readonly Release[]>()
-  readonly #restored = new Set<string>()
   #sorted: readonly ClaimEntry[] | undefined
   readonly #ownDomains: ReadonlySet<string> | undefined
 
@@ -140,11 +144,6 @@ export class Team {
     return [...this.#releases].flatMap(([name, [last]]) => (claimed.has(name) ? [] : (last ?? [])))
   }
 
-  /** Returns the domains that were restored for another owner, which release 0.6.0 takes for released. */
-  restoredDomains(): string[] {
-    return [...this.#restored].sort()
-  }
-
   apply(event: TeamEvent): void {
     switch (event.kind) {
       case 'joined':
@@ -157,7 +156,7 @@ export class Team {
       case 'changed':
         this.#roster.apply(event)
         if (event.change.kind === 'founded') this.#keepRights()
-        if (event.change.kind === 'domainsAdded') this.#addDomains(event.change, event.by)
+        if (event.change.kind === 'domainsAdded') this.#addDomains(event.change.domains, event.by)
         if (event.change.kind === 'domainsRemoved') this.#removeDomains(event.change.domains, event.at)
         break
       case 'delegated': {
@@ -201,10 +200,9 @@ export class Team {
     }
   }
 
-  #addDomains(change: Extract<TeamChange, { kind: 'domainsAdded' }>, by: string): void {
+  #addDomains(domains: readonly string[], by: string): void {
     const claimsOf = Map.groupBy(this.#claims.values(), ({ name }) => name)
-    for (const name of change.domains) {
-      if (change.owner !== undefined) this.#restored.add(name)
+    for (const name of domains) {
       const claims = claimsOf.get(name) ?? []
       const claim =
         claims.find(({ isAdded }) => isAdded) ?? claims.find(({ owner }) => owner === by) ?? claims[0]
@@ -220,7 +218,6 @@ export class Team {
 
   #release(claim: ClaimEntry, releasedAt = 0): void {
     this.#put(keyOf(claim), undefined)
-    this.#restored.delete(claim.name)
     if (this.rosterOf())
       this.#releases.set(claim.name, [{ claim, releasedAt }, ...this.releasesOf(claim.name)])
   }

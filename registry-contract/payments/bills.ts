@@ -72,8 +72,6 @@ export interface Charge {
   readonly uncovered: bigint
   /** Bonuses are uses of their own, and all costs add up to `amount`. */
   readonly uses: readonly PaidUse[]
-  /** The reports of other edges support the amount. Only the contract of release 0.2.0 asks for that. */
-  readonly isConfirmed?: boolean
 }
 
 export interface Bill {
@@ -105,7 +103,7 @@ export function costOfUse(use: Use, prices: Prices, pricesMax = prices): bigint 
   return costOf(name, BigInt(use.amount), least(prices[name] ?? 0n, pricesMax[name] ?? 0n))
 }
 
-export function bonusesOn(served: readonly PaidUse[], availablePeriods: number, services: number): PaidUse[] {
+function bonusesOn(served: readonly PaidUse[], availablePeriods: number, services: number): PaidUse[] {
   const further = BigInt(Math.max(0, services - 1))
   return [...Map.groupBy(served, ({ site }) => site)].flatMap(([site, uses]) => {
     const price = total(uses, ({ cost }) => cost)
@@ -130,7 +128,7 @@ export function withoutBonus<T extends Charge>(charge: T): T {
 }
 
 /** Returns the first uses that cost `cap` together, the last of them in part. */
-export function upTo(uses: readonly PaidUse[], cap: bigint): PaidUse[] {
+function upTo(uses: readonly PaidUse[], cap: bigint): PaidUse[] {
   let left = cap
   return uses.flatMap(use => {
     const cost = least(use.cost, left)
@@ -179,7 +177,7 @@ export interface Due {
   readonly standing: Standing
   readonly charges: readonly Charge[]
   readonly bills: readonly Bill[]
-  /** Sum of the bills and of any arrears. */
+  /** Sum of the bills and of the unpaid part of former ones. */
   readonly amount: bigint
   /** Part that the account can pay now. */
   readonly payable: bigint

@@ -26,8 +26,7 @@ export interface EdgePolicy {
 export const defaultPolicy: EdgePolicy = { count: 20, scoreMin: 0.5, pricesMax: {} }
 
 /** One machine can run many edges in one IP prefix. All edges of a devnet are on loopback addresses. */
-export const prefixOf = (address: string): string =>
-  address.startsWith('127.') ? address : networkOf(address, 24)
+const prefixOf = (address: string): string => (address.startsWith('127.') ? address : networkOf(address, 24))
 
 /**
  * Returns the oldest edges, one for each owner and IP prefix. Age is the one property that an attacker cannot buy at

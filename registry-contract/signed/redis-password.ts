@@ -3,7 +3,7 @@
 //
 //   password = end in seconds . generation . "e" for one edge or "a" for all . signature
 //
-// Passwords of release 0.2.0 have only the end and the signature. They count as generation 0.
+// Passwords that release 0.2.0 signed are still in programs. They lack the two middle parts, and are of generation 0.
 
 import { LRUCache } from 'lru-cache'
 import { textToSign } from '../../base/signed-texts.ts'
@@ -14,7 +14,7 @@ export interface PasswordTerms {
   readonly name: string
   /** Expiry in ms since the epoch; always a whole second. */
   readonly untilAt: number
-  /** Edges of the earlier release accept only passwords without a binding. */
+  /** Absent in a password without the middle parts. */
   readonly binding?: PasswordBinding | undefined
 }
 

@@ -1,4 +1,4 @@
-// Finds the last renewal of entries that lack it: a checkpoint of release 0.7.0 has none, and that of another edge is
+// Finds the last renewal of entries that lack it: a saved checkpoint may have none, and that of another edge is
 // not believed. The logs are read backwards, and only as far as they can keep an entry from lapsing.
 // If the endpoints lack those logs, an entry lapses when this edge has itself seen no renewal for as long.
 

@@ -2,7 +2,7 @@
 //
 // An edge tells its neighbours when it takes a turn, which postpones theirs, and when it has found a change, which they
 // then read from their own endpoints. A report is never believed: it only decides when an edge reads. An edge that
-// hears nothing takes every turn itself, so dead edges and those of an earlier release need no special case.
+// hears nothing takes every turn itself, so dead edges need no special case.
 // An edge whose endpoints fail or have an old block gives its turn back.
 
 import type { Random } from '../../base/random.ts'

@@ -1,4 +1,4 @@
-// Decides whether a caller has a key of a private network that requires one. docs/decisions/0076 has the reasons.
+// Decides whether a caller has a key of a private network. docs/decisions/0076 has the reasons.
 
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../base/bytes.ts'
@@ -67,7 +67,7 @@ const hints = {
   member: 'Ask an administrator for a new invitation.',
   unauthenticated:
     'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY. ' +
-    'On a server, use sudo. Release 0.4.0 sends no key, and must be upgraded.',
+    'On a server, use sudo.',
 }
 
 export class KeyCheck {
@@ -79,7 +79,7 @@ export class KeyCheck {
   }
 
   isOn(): boolean {
-    return this.#options.roster()?.requiresKeys === true
+    return this.#options.roster() !== undefined
   }
 
   /** Decides without waiting for other edges. For responses that are only filtered, not refused. */
@@ -103,9 +103,9 @@ export class KeyCheck {
     return valid
   }
 
-  /** Also works if the network requires no keys. Fault net/limited. */
+  /** Fault net/limited. */
   async hasValidKey(caller: Caller): Promise<boolean> {
-    return this.#options.roster() !== undefined && (await this.validKeysOf(caller)).length > 0
+    return this.isOn() && (await this.validKeysOf(caller)).length > 0
   }
 
   /** Returns undefined if the caller may see everything. An unauthenticated one sees nothing. Fault net/limited. */

@@ -141,7 +141,7 @@ export class SiteAccess {
     }
     const all = uses?.last(isInside) ?? []
     const roster = team().rosterOf()
-    if (roster?.requiresKeys !== true) return all
+    if (roster === undefined) return all
     if (isPreviewKey(roster, account)) return all.filter(({ key }) => key === account)
     const hidden = keysOfOtherSites(roster, account)
     return all.filter(({ key }) => !hidden.has(key))

@@ -1,5 +1,5 @@
-// Answers what clients read from the built-in chain. A network that requires keys shows unauthenticated clients only a
-// small part, and a caller with named sites only these (limited-reads.ts).
+// Answers what clients read from the built-in chain. Unauthenticated clients see only a small part,
+// and a caller with named sites only these (limited-reads.ts).
 
 import * as v from 'valibot'
 import { hex, parse } from '../../base/schema.ts'

@@ -181,6 +181,7 @@ async function updateEntry(
       } catch (error) {
         // A later attempt would stake the withdrawn funds again, for another unbonding period.
         if (isFault(error, 'chain/edge-left')) return log.warn({ hint: error.hint }, error.message)
+        if (chain.addresses.format === 1 && isFault(error, 'input/invalid')) return log.warn(error.message)
         if (!retried.some(code => isFault(error, code))) throw error
         const { message: what, hint } = error as Fault
         // An edge of a private network has no other usual reason to be without an entry.

@@ -1,6 +1,6 @@
 // Tracks which entries of an open network have lapsed, and which of those are abandoned.
 //
-// Lapsing follows from the chain alone. But an edge of release 0.7.0, or one without gas, serves without renewing, and
+// Lapsing follows from the chain alone. But an edge without gas serves without renewing, and
 // a partition must not take it out of a quorum. So a lapsed entry is abandoned only if its edge has not answered for as
 // long. The result is saved, because a start without endpoints cannot derive it.
 

@@ -14,7 +14,7 @@ import { ReportRecipients } from './report-recipients.ts'
 /** A report can move the next read, so the time is checked at this interval. */
 const checkMs = 200
 const reportBytes = 17
-/** The first byte of a report. Earlier releases read `futile` as `change`. */
+/** The first byte of a report. */
 const kinds = { change: 0, turn: 1, futile: 2 }
 
 export class ChainTurns implements PollSchedule {

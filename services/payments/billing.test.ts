@@ -18,7 +18,6 @@ test('a check of credit that the chain interrupts is made up completely', async 
     },
     contracts: {
       entryOf: async () => ({ entry: 1 }),
-      takesVouchers: async () => false,
       isOpen: async () => true,
       async standing(_: number, payer: string) {
         if (payer === failing) throw new Fault('chain/unreachable', 'no answer')

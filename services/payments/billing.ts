@@ -136,8 +136,7 @@ export class Billing {
   async checkCredit(now: number, credit: bigint): Promise<boolean> {
     const { ledger, contracts, periodS } = this.#parts
     const edge = await this.#entry()
-    const takesVouchers = await contracts.takesVouchers()
-    if (edge === undefined || !(takesVouchers || (await contracts.isOpen()))) {
+    if (edge === undefined || !(await contracts.isOpen())) {
       // No owner could pay this edge now.
       this.#active = undefined
       return this.#refuse(new Map())
@@ -147,10 +146,7 @@ export class Billing {
     const refused = new Map<string, ReadonlyMap<string, UnpaidCause>>()
     try {
       for (const payer of payers) {
-        const asked = [edge.entry, payer, ledger.unaccepted(payer)] as const
-        const standing = await (takesVouchers
-          ? contracts.voucherStanding(...asked)
-          : contracts.standing(...asked))
+        const standing = await contracts.standing(edge.entry, payer, ledger.unaccepted(payer))
         const periods = [
           ...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS)),
         ]
@@ -182,7 +178,7 @@ export class Billing {
     const { ledger, contracts, sender } = this.#parts
     const payers = [...ledger.payers()]
     const edge = payers.length === 0 ? undefined : await this.#entry()
-    if (edge === undefined || !contracts.hasTerms) return
+    if (edge === undefined) return
     const dues: Due[] = []
     for (const payer of payers) {
       const due = await readDue(this.#parts, edge, payer, time).catch(error => this.#skip(error, payer))

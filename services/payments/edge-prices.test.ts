@@ -4,12 +4,11 @@ import { toHex, utf8 } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { freshIdentity } from '../../overlay/io/testing-identity.ts'
-import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
 import type { Peers } from '../host.ts'
 import { TestClock } from '../testing-clock.ts'
 import { PriceLists } from './edge-prices.ts'
 
-test('prices come from records and from the newest reports of earlier edges, when they are needed', async () => {
+test('prices come from records, when they are needed', async () => {
   const [self, other] = [await freshIdentity(), await freshIdentity()]
   const stored = [{ publisher: other.id, value: utf8('nonsense') }]
   let reads = 0
@@ -21,12 +20,9 @@ test('prices come from records and from the newest reports of earlier edges, whe
     { peers: { self: self.id, records }, clock: new TestClock(), log: silentLog },
     { gb: 15n },
   )
-  for (const start of [2, 1])
-    lists.addReported({ peerKey: '0xold', start, prices: { gb: `${start}` } } as unknown as UsageReport)
   assert.equal(reads, 0)
   await eventually('the prices are read', () => lists.current().size > 0)
   assert.deepEqual(Object.fromEntries(lists.current()), {
-    '0xold': { gb: 2n },
     [`0x${toHex(self.publicKey)}`]: { gb: 15n },
   })
   assert.equal(reads, 1)

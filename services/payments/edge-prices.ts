@@ -6,13 +6,7 @@ import { fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { pricePrefix } from '../../overlay/offers/offer.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
-import {
-  type Prices,
-  parsePrices,
-  pricesFromJson,
-  pricesText,
-} from '../../registry-contract/payments/prices.ts'
-import type { UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import { type Prices, parsePrices, pricesText } from '../../registry-contract/payments/prices.ts'
 import type { BaseHost, Peers } from '../host.ts'
 
 const ttlMs = 6 * 3_600_000
@@ -27,8 +21,6 @@ interface PriceHost extends Pick<BaseHost, 'clock' | 'log'> {
 
 export class PriceLists {
   readonly #host: PriceHost
-  /** Edges of release 0.2.0 send their prices in reports. */
-  readonly #reported = new Map<string, UsageReport>()
   #lists: ReadonlyMap<string, Prices> = new Map()
   #readAt = Number.NEGATIVE_INFINITY
 
@@ -45,19 +37,11 @@ export class PriceLists {
     return this.#lists
   }
 
-  /** Takes a checked report of a registered edge. */
-  addReported(report: UsageReport): void {
-    if (report.start > (this.#reported.get(report.peerKey)?.start ?? 0))
-      this.#reported.set(report.peerKey, { ...report, near: [], verified: [], uses: [] })
-  }
-
   async #read(): Promise<void> {
     this.#readAt = this.#host.clock.now() + readMs
     const records = await this.#host.peers.records.range(pricePrefix, recordsMax)
     this.#readAt += (1000 * records.length) / recordsPerS
-    const lists = new Map(
-      [...this.#reported].map(([peerKey, { prices }]) => [peerKey, pricesFromJson(prices)]),
-    )
+    const lists = new Map<string, Prices>()
     for (const { publisher, value } of records)
       try {
         lists.set(`0x${toHex(publicKeyOf(publisher))}`, parsePrices(fromUtf8(value) ?? ''))

@@ -1,5 +1,5 @@
-// Connects payments to an edge: its ledger and bills, its prices, and the statements for owners. Networks without the
-// payment contracts have none of this.
+// Connects payments to an edge: its ledger and bills, its prices, and the statements for owners. Networks whose
+// contracts take no bills have none of this.
 
 import { toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
@@ -14,15 +14,14 @@ import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { parsePrices } from '../../registry-contract/payments/prices.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
-import type { BaseHost, Peer, Peers, Service } from '../host.ts'
+import type { BaseHost, Service } from '../host.ts'
 import { Billing } from './billing.ts'
-import type { Neighbour, VoucherExchange } from './earlier-releases/voucher-exchange.ts'
 import { PriceLists } from './edge-prices.ts'
-import { createSender, openEdgeWallet, type SendingChain } from './io/claim-sender.ts'
+import { createSender, type SendingChain } from './io/claim-sender.ts'
 import { Ledger, ledgerFile, openLedgerFile } from './io/ledger.ts'
 import { LedgerCopies } from './io/ledger-copies.ts'
 import { RefusalNotices } from './refusal-notices.ts'
-import { type ReportParts, reportRoutes, signReport } from './report-routes.ts'
+import { reportRoutes } from './report-routes.ts'
 import { type StatementParts, statementRoute } from './statement-route.ts'
 
 export interface PaymentChain extends SendingChain, Pick<StatementParts, 'contractOwners'> {}
@@ -57,7 +56,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const nowS = (): number => Math.floor(host.date() / 1000)
   const prices = parsePrices(settings['payments.prices'])
   const lists = new PriceLists(host, prices)
-  if (addresses.contracts.EdgePayments === undefined)
+  if (addresses.contracts.EdgePayments === undefined || addresses.paymentFormat === undefined)
     return {
       routes: {},
       causeOfRefusal: () => undefined,
@@ -77,8 +76,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const database = await openLedgerFile(host.folder, damage)
   stack.defer(() => database.close())
   const peerKey = `0x${toHex(publicKeyOf(peers.self))}`
-  const entryOf = (key = peerKey): EdgeEntry | undefined =>
-    registry.edges().find(edge => edge.peerKey === key)
+  const entryOf = (): EdgeEntry | undefined => registry.edges().find(edge => edge.peerKey === peerKey)
   const copies = new LedgerCopies({
     database,
     peers,
@@ -89,33 +87,6 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   })
   const sender = createSender(host, chain)
   const ownerOf = host.sites.ownerOf
-  const reports: ReportParts = {
-    contracts,
-    prices,
-    entryOf,
-    now: nowS,
-    steadyNow: clock.now,
-    sign: peers.sign,
-    vouchers: () => vouchers,
-    onReport: report => (report ? lists.addReported(report) : host.meter.count('payments.reportsRefused')),
-  }
-  const vouchers: VoucherExchange | undefined =
-    contracts.voucherContract === undefined
-      ? undefined
-      : new (await import('./earlier-releases/voucher-exchange.ts')).VoucherExchange({
-          peerKey,
-          contracts,
-          database,
-          usage,
-          log,
-          sender,
-          ownerOf,
-          now: nowS,
-          registered: () => registry.edges(),
-          neighbours: () => neighboursOf(peers),
-          signReport: facts => signReport(reports, facts),
-          openWallet: () => openEdgeWallet(host, chain, endpoints[0]!),
-        })
   // The length of a period is on the chain, which need not answer at the start.
   let opened: { billing: Billing; ledger: Ledger; periodS: number } | undefined
   const logError = (error: unknown): void => {
@@ -131,7 +102,6 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     const periodS = await contracts.periodS()
     if (opened !== undefined) return opened
     const ledger = new Ledger(database, periodS)
-    ledger.importReports(peerKey)
     const billing = new Billing({
       peerKey,
       clockHistory: host.clockHistory,
@@ -148,7 +118,6 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
       passesAudits: () => !peers.isExcluded(peers.self),
     })
     billing.count(nowS())
-    vouchers?.step().catch(logError)
     return (opened = { billing, ledger, periodS })
   }
   const untilCountMs = (): number => {
@@ -176,10 +145,6 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     stack.defer(startInterval(pauseMs, task, logError, clock))
   repeat(untilCountMs, count)
   repeat(untilCountMs, async () => (host.mayBeTestRestore() ? undefined : opened?.billing.settle(nowS())))
-  if (vouchers !== undefined)
-    repeat(untilCountMs, async () =>
-      opened === undefined || host.mayBeTestRestore() ? undefined : vouchers.step(),
-    )
   const credit = parseAmount(settings['payments.credit']) ?? 0n
   if (settings['payments.credit'] !== '')
     repeat(
@@ -191,7 +156,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   return {
     routes: {
       ...statementRoute({ networkId, ledger: async () => (await open()).ledger, isOperator, contractOwners }),
-      ...reportRoutes(reports),
+      ...reportRoutes({ contracts, prices, entry: entryOf, now: nowS, sign: peers.sign }),
     },
     causeOfRefusal,
     refusesVisitors: name => causeOfRefusal(name) !== undefined && notices.hasEnded(name.label),
@@ -199,16 +164,4 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     prices: lists.current,
     onChange: action => void actions.push(action),
   }
-}
-
-function neighboursOf(peers: Peers): Neighbour[] {
-  const distance = ({ peer }: Peer): number => peers.rttMs(peer) ?? Number.MAX_VALUE
-  return peers
-    .members()
-    .filter(({ peer }) => peer !== peers.self)
-    .sort((a, b) => distance(a) - distance(b))
-    .map(edge => ({
-      ...edge,
-      isVerified: !peers.isExcluded(edge.peer) && peers.hasSentVerifiedData(edge.peer),
-    }))
 }

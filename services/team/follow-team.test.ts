@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { Interface } from 'ethers/abi'
+import { id } from 'ethers/hash'
 import {
   newPrivateKey,
   type TestEdge,
   TestNetwork,
 } from '../../registry-contract/built-in/io/testing-network.ts'
-import { memberCalls } from '../../registry-contract/deployment/contract-functions.ts'
 import {
   claimCall,
   claimOf,
   claimsOn,
-  inheritedClaimCall,
   releaseCall,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { may, type Rights, type Target } from '../../registry-contract/names/rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
@@ -39,6 +38,22 @@ describe('the team of a private network', () => {
     await network.members(wallet).join(wallet, network.invitations.publisher, 'publisher', name)
     return wallet
   }
+  /** The calls that a chain may have from before its conversion. */
+  const toMembers = (data: string) => ({ to: network.addresses.builtIn!.members, data })
+  const assign = (label: string, { address }: Wallet, mark = '') =>
+    founder.send(
+      toMembers(
+        id('assign(bytes32,address)').slice(0, 10) +
+          nodeOf(label).slice(2) +
+          address.slice(2).padStart(64, '0') +
+          mark,
+      ),
+    )
+  const inheritedClaimCall = ({ owner, domain }: ClaimEntry, site = noSite) =>
+    toMembers(
+      id('edges()').slice(0, 10) +
+        [id('INXT change of an inherited claim'), owner, domain, site].map(hex => hex.slice(2)).join(''),
+    )
   const teamAt = async (height = Number.MAX_SAFE_INTEGER) => {
     await follower.read()
     return follower.at(height)
@@ -71,13 +86,13 @@ describe('the team of a private network', () => {
     await names(ben).register('shop')
     await claim(ben, 'shop.example', 'shop')
     const [made] = await claimsTo('shop.example')
-    const { blockNumber } = await network.members(founder).assign(founder, 'shop', ada.address)
+    const { blockNumber } = await assign('shop', ada, id('INXT inheritance').slice(2))
     const { owners, dataOwners } = (await teamAt()).successionOf(nodeOf('shop'))!
     assert.deepEqual([owners, dataOwners.get(ada.address)], [[ben.address, ada.address], ben.address])
     assert.deepEqual((await teamAt(blockNumber - 1)).claims(), [made])
     await claim(ben, 'shop.example', 'blog')
     await ben.send(releaseCall(network.addresses, 'shop.example'))
-    await ben.send(inheritedClaimCall(network.addresses, made!))
+    await ben.send(inheritedClaimCall(made!))
     assert.deepEqual(await claimsTo('shop.example'), [{ ...made, holders: [ben.address, ada.address] }])
   })
 
@@ -95,16 +110,15 @@ describe('the team of a private network', () => {
     assert.equal(mayPublish(team, ada.address, { owner: carol.address, delegate: ada.address }), false)
     const [inherited] = await claimsTo('blog.example')
     assert.equal(holderOf(inherited!), ada.address)
-    await ada.send(inheritedClaimCall(network.addresses, inherited!, nodeOf('shop')))
+    await ada.send(inheritedClaimCall(inherited!, nodeOf('shop')))
     assert.deepEqual(await claimsTo('blog.example'), [{ ...inherited, site: nodeOf('shop') }])
-    await ada.send(inheritedClaimCall(network.addresses, inherited!))
+    await ada.send(inheritedClaimCall(inherited!))
     assert.deepEqual(await claimsTo('blog.example'), [])
   })
 
-  test('an assignment of release 0.3.0 stays a sale', async () => {
+  test('an assignment without the mark stays a sale', async () => {
     await claim(ada, 'old.example', 'blog')
-    const data = new Interface(memberCalls).encodeFunctionData('assign', [nodeOf('blog'), founder.address])
-    await founder.send({ to: network.addresses.builtIn!.members, data })
+    await assign('blog', founder)
     const succession = (await teamAt()).successionOf(nodeOf('blog'))
     assert.deepEqual(succession, { owners: [founder.address], dataOwners: new Map() })
     assert.deepEqual(await claimsTo('old.example'), [])

@@ -22,7 +22,7 @@ export class TeamFollower {
   /** Unconfirmed blocks are read too, because the saved registry may have blocks that a start has yet to confirm. */
   async read(): Promise<void> {
     const asked = this.#hash
-    const { from, hash, events } = teamEventsIn(await this.#rpc.request(teamMethod, ['pending', asked]))!
+    const { from, hash, events } = teamEventsIn(await this.#rpc.request(teamMethod, ['pending', asked]))
     if (asked !== this.#hash) return this.read()
     if (from === 0) this.#restart()
     if (from === 0 || events.length > 0) this.#events = from === 0 ? events : [...this.#events, ...events]

@@ -835,12 +835,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
 
   test('a removal first shows what ends, ends the sign-in, and is in the history', async t => {
     await setRoleOfBen('publisher', 'shop')
-    const preview = {
-      name: 'sequencer.previewRemoval',
-      input: { member: 'Ben', server: edge.address },
-    } as const
-    assert.equal(await refusalOf(operator, preview), undefined)
-    assert.equal(await refusalOf(owner, preview), 'access/denied')
     const log = await followedLog('shop')
     await visit(owner, 'history')
     await rowOf(owner, 'Ben').first().waitFor()

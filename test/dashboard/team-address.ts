@@ -188,7 +188,6 @@ for (const count of [1, 3])
       const server = network.edges.find(hasDashboard)!.address
       for (const [name, input] of Object.entries({
         'deny.list': { server },
-        'sequencer.invite': { server, role: 'edge' },
         'service.remove': { name: 'a', under: 'shop', type: 'http' },
       }))
         assert.match(await ask(page, '/do/operation', { name, input }), /access\/denied/, name)

@@ -373,7 +373,10 @@ describe('operations of the dashboard', () => {
     for (const keepsKeys of [false, true])
       await assert.rejects(perform('member.remove', { member, keepsKeys, shown: digest }), declined)
     const now = await perform('member.previewRemoval', { member })
-    assert.deepEqual(now.isTeam && now.keys.map(({ name }) => name), ['ci'])
+    assert.deepEqual(
+      now.keys.map(({ name }) => name),
+      ['ci'],
+    )
     await perform('member.remove', { member, keepsKeys: true, shown: now.digest })
     assert.ok((await perform('member.list', {})).members.every(({ name }) => name !== 'ben'))
   })

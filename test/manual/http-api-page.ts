@@ -55,7 +55,7 @@ function section(route: RouteDefinition): string {
   const { summary, query, body, bytesMax, response, upgrade, rate } = route
   const facts = [
     `Caller: ${route.caller}${route.action === undefined ? '' : `, with the right "${route.action}"`}.`,
-    route.needsKey && 'A private network that requires keys refuses callers without one.',
+    route.needsKey && 'A private network refuses callers without one.',
     route.isForTeam && 'A private network that is a team refuses unauthenticated clients.',
     rate && `Rate limit: ${rate.perS} requests per second, ${rate.burst} at once.`,
     body && `Body: ${typeof body === 'string' ? `\`${body}\`, ` : ''}at most ${sizeText(bytesMax!)}.`,

@@ -10,6 +10,14 @@
 
 export const removedNames: readonly string[] = [
   // Commands and options
+  'command network convert',
+  'command network require-keys',
+  'command network create --no-require-keys',
+  'command account deposit --approvers',
+  'command account set --approvers',
+  'command account allow --no-arrears',
+  'command network deploy --replace-payments',
+  'command network deploy --add-teams',
   'command edge upgrade --accept-loss',
   'command edge restore --yes',
   'command edge --standalone',
@@ -35,12 +43,23 @@ export const removedNames: readonly string[] = [
   'setting redis.evictionPolicy',
 
   // Exports of the library
+  'export ConvertRequest',
+  'export ConvertedNetwork',
+  'export OwnerRemoval',
+  'export convertNetwork',
+  'export requireKeys',
+  'export ChangedDeployment',
+  'export addTeamContract',
+  'export replacePaymentContract',
 
   // Routes and their fields, also fields that have become required
   'route POST /inxt/uploads/trial/<root>',
   'route GET /inxt/apps/<name>/volumes/<hash>',
   'route GET /inxt/apps/<name> response.snapshot.hashes',
   'route GET /v1/apps/<name> response.machines[].snapshot.hashes',
+  'route GET /inxt/usage-reports response.next',
+  'route POST /inxt/usage-reports',
+  'route POST /inxt/vouchers',
 
   // Fields in the JSON of commands
 ]

@@ -53,7 +53,7 @@ export const otherPaths = {
     /v1/services/<domain>/<type> /inxt/holders/<cid> /routing/v1/providers/<cid>
     /inxt/partner/challenges/<host> /inxt/stores/<name>/check`),
   'only in open networks': paths(`
-    /inxt/statement /inxt/usage-reports /inxt/vouchers /inxt/witness /inxt/witness/digests /inxt/witness/names
+    /inxt/statement /inxt/usage-reports /inxt/witness /inxt/witness/digests /inxt/witness/names
     /inxt/admitted-edges /inxt/rules/<name>/protected-paths /inxt/trust/<name>`),
   'public if the operator announces sites to indexers': ['/ipni/v1/ad/<cid>'],
 }

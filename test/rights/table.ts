@@ -258,7 +258,6 @@ export const rights: readonly Right[] = [
       { line: 'network notify set --webhook http://127.0.0.1:9/hook', ends: /did not accept the test/ },
       'network notify show',
       'network notify remove',
-      'network require-keys --yes',
       'partner invite',
       { line: 'partner add nobody --yes', ends: /no such partner/ },
       'partner list',
@@ -303,12 +302,7 @@ export const otherCommands = {
     'domain zone publish',
     'domain zone keep',
   ],
-  'These need root on a server.': [
-    'network create',
-    'network convert',
-    'network take-over',
-    'network repair',
-  ],
+  'These need root on a server.': ['network create', 'network take-over', 'network repair'],
   'These concern only your own machine, or need an invitation.': [
     'service maintenance',
     'network join',

@@ -12,7 +12,6 @@ import { changeTag, changeTagWithConversion } from './changed-tag.ts'
 import { goBackAndReturn } from './going-back.ts'
 import { upgradeOpenNetwork } from './open-network.ts'
 import { upgradePrivateNetwork } from './private-network.ts'
-import { convertToTeam, releaseWithoutTeams } from './team-conversion.ts'
 
 enterPrivateNetwork()
 assert.ok(isNetworkPrivate(), 'The suite needs root, for a network namespace.')
@@ -23,7 +22,6 @@ const { values } = parseArgs({
 const parts = [
   { name: 'open network', from: values.from, run: upgradeOpenNetwork },
   { name: 'private network', from: values.from, run: upgradePrivateNetwork },
-  { name: 'conversion to a team', from: releaseWithoutTeams, run: convertToTeam },
   { name: 'changed tag', from: values.from, run: changeTag },
   { name: 'going back', from: previousRelease, run: goBackAndReturn },
   { name: 'changed tag and format', from: oldFormat.commit, run: changeTagWithConversion },

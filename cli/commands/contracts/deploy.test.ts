@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -47,18 +47,11 @@ test('the JSON of the devnet preset has every contract of the first release', as
     assert.match(contracts[name]?.address ?? name, /^0x[0-9a-f]{40}$/)
 
   const inxt = (line: string) => promisify(execFile)(process.execPath, [program, ...line.split(' ')])
-  const { file, profile, ...addresses } = JSON.parse(stdout)
+  const { file, profile: _profile, ...addresses } = JSON.parse(stdout)
   const { TeamRegistry: _, ...released } = contracts
   await writeFile(file, JSON.stringify({ ...addresses, contracts: released }))
   const create = `team create ada --rpc ${anvil.url} --addresses ${file} --wallet ${wallet} --yes`
-  await assert.rejects(inxt(create), /no contract for teams.*inxt network deploy --add-teams/s)
-  const added = JSON.parse((await inxt(`${words} --add-teams`)).stdout).contracts
-  assert.deepEqual({ ...added, TeamRegistry: undefined }, { ...released, TeamRegistry: undefined })
-  assert.match(await readFile(profile, 'utf8'), new RegExp(added.TeamRegistry.address))
-  assert.match((await inxt(create)).stdout, /ada is its administrator/)
-  await assert.rejects(inxt(`${words} --add-teams`), (error: { stdout: string; stderr: string }) =>
-    /has teams already/.test(error.stdout + error.stderr),
-  )
+  await assert.rejects(inxt(create), /too old for teams/)
 })
 
 test('a program deploys the contracts and pays a new wallet, only with consent to the cost', async t => {

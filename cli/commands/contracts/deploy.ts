@@ -1,8 +1,6 @@
 // `inxt network deploy`: deploys the contracts to a chain, after showing the plan and its cost.
 
-import { Fault } from '../../../base/fault.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
-import { addTeamContract, replacePaymentContract } from '../../../client/contracts/add-contract.ts'
 import {
   type ContractsPlan,
   type Deployment,
@@ -19,13 +17,9 @@ import { createTerminal, noticeTerminal, printJson, printWarning, type Terminal 
 interface DeployCommand extends DeploymentRequest, SpendingOptions {
   readonly wallet?: string
   readonly passphraseFile?: string
-  readonly replacePayments?: boolean
-  readonly addTeams?: boolean
 }
 
 export async function deploy(options: DeployCommand): Promise<void> {
-  if (options.addTeams) return addTeams(options)
-  if (options.replacePayments) return replacePayments(options)
   const { addresses, file, profile, created } = await deployNetwork(options)
   if (options.json) return printJson({ file, ...(created && { profile }), ...addresses })
   if (created === undefined) return
@@ -37,20 +31,14 @@ export async function deploy(options: DeployCommand): Promise<void> {
   line(`  ${inxtSource(created.token, addresses)}\n`)
 }
 
-function requestOf(options: DeployCommand): DeploymentRequest {
-  return {
+export async function deployNetwork(options: DeployCommand): Promise<Deployment> {
+  const terminal = noticeTerminal(options)
+  const deployment = await deployContracts({
     ...options,
     ...payerOf(options),
     walletFile: options.wallet,
     passphrase: promptFor(options),
     onWarning: printWarning,
-  }
-}
-
-export async function deployNetwork(options: DeployCommand): Promise<Deployment> {
-  const terminal = noticeTerminal(options)
-  const deployment = await deployContracts({
-    ...requestOf(options),
     onPlan(plan) {
       showPlan(plan, terminal)
       if (options.replace) warnOfReplacement(plan.file, terminal)
@@ -58,29 +46,6 @@ export async function deployNetwork(options: DeployCommand): Promise<Deployment>
   })
   if (deployment.created === undefined) showFinished(deployment.addresses, deployment.file, terminal)
   return deployment
-}
-
-async function addTeams(options: DeployCommand): Promise<void> {
-  if (options.replacePayments)
-    throw new Fault('input/invalid', '--add-teams and --replace-payments must be run separately.')
-  const { file, profile, addresses } = await addTeamContract(requestOf(options))
-  if (options.json) return printJson({ file, profile, ...addresses })
-  const { line } = createTerminal()
-  line(`\n  Give ${file} to the operators of edges, and ${profile} to the owners of sites.`)
-  line('  An edge supports teams after a restart with that file.\n')
-}
-
-/** The governor may be a multisignature wallet, so the command only prints what the governor must announce. */
-async function replacePayments(options: DeployCommand): Promise<void> {
-  const { file, profile, before, addresses } = await replacePaymentContract(requestOf(options))
-  if (options.json) return printJson({ file, profile, ...addresses })
-  const { line } = createTerminal()
-  line(
-    '\n  The governor must now announce the change. It takes effect after the notice of 30 days or more:\n',
-  )
-  line(`    inxt powers grant collector ${addresses.contracts.EdgePayments!.address}`)
-  line(`    inxt powers revoke collector ${before.contracts.EdgePayments!.address}`)
-  line(`\n  Give ${file} to the operators of edges, and ${profile} to the owners of sites.\n`)
 }
 
 /** Tells the network's creator who can obtain INXT, and how. */

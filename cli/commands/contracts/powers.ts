@@ -6,6 +6,7 @@ import { amountText } from '../../../base/text/token-amount.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { requireReceiver } from '../../../client/wallet/send-funds.ts'
+import { requireCurrentFormat } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Call } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../../../registry-contract/io/wallet/powers.ts'
 import { type SendingOptions, sendConfirmed } from '../../cost-confirmation.ts'
@@ -85,14 +86,10 @@ export async function treasuryPay(recipient: string, amount: string, options: Se
   await send(chain, call, `the treasury pays ${amount} INXT to ${to}`, options)
 }
 
-/** Fault `input/invalid` for a network of the first release. */
-function requireContract(
-  { addresses: { contracts, format } }: OpenChain,
-  name: ReturnType<typeof contractOf>,
-): string {
-  const found = format === 1 ? undefined : contracts[name]
+/** Fault `input/invalid`. */
+function requireContract({ addresses }: OpenChain, name: ReturnType<typeof contractOf>): string {
+  requireCurrentFormat(addresses, 'powers')
+  const found = addresses.contracts[name]
   if (found !== undefined) return found.address
-  throw new Fault('input/invalid', `This network has no ${name} with powers.`, {
-    hint: 'It was deployed by an earlier release.',
-  })
+  throw new Fault('input/invalid', `This network has no ${name} with powers.`)
 }

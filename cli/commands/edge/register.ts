@@ -20,6 +20,7 @@ import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
+import { requireCurrentFormat } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
 import {
   createEdgeTransactions,
@@ -62,7 +63,7 @@ export async function edgeAuthorize(typed: string, options: EdgeOptions): Promis
   const { data, settings } = await edgeSettings(withUsualPaths(options))
   const { publicKey, sign } = await identityIn(data)
   await using chain = await openChainFor(edgeAccount(data, settings))
-  requirePresent(chain.addresses.format)
+  requireCurrentFormat(chain.addresses, 'new edges')
   const signedAt = Math.max(await chain.reader.now(), Math.floor(Date.now() / 1000))
   const authorization: Authorization = {
     owner,
@@ -84,7 +85,7 @@ export async function edgeRegister(file: string, options: RegisterOptions): Prom
   const authorization = await readAuthorization(file)
   const { owner, place } = authorization
   await using chain = await openChainFor(options)
-  requirePresent(chain.addresses.format)
+  requireCurrentFormat(chain.addresses, 'new edges')
   await confirmContracts(chain.rpc, chain.addresses, ['EdgeRegistry'])
   const wallet = await chain.openWallet()
   if (wallet.address !== owner) {
@@ -152,13 +153,6 @@ async function nextStep(
     done: `the edge is registered with ${amountText(stake)} INXT`,
     send: () => operator.registerFor(place, operatorKey, proof, stake),
   }
-}
-
-export function requirePresent(format: 1 | 2): void {
-  if (format !== 1) return
-  throw new Fault('input/invalid', 'In these contracts the wallet on the server is the owner of the edge.', {
-    hint: 'Start the edge with the wallet that should own it.',
-  })
 }
 
 export async function readAuthorization(file: string): Promise<Authorization> {

@@ -4,6 +4,7 @@ import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { requireCurrentFormat } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { edgeCalls, slashCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import { createViewCaller } from '../../../registry-contract/io/contract-call.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
@@ -17,7 +18,6 @@ import { evidencePart } from '../../../registry-contract/proofs/served-block-sta
 import { confirmExpenses, type SpendingOptions } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { printJson, resultTerminal } from '../../terminal.ts'
-import { requirePresent } from './register.ts'
 
 const policy = new Interface(slashCalls)
 const registry = new Interface(edgeCalls)
@@ -27,8 +27,8 @@ const collectGas = 80_000
 export async function edgeReport(file: string, options: AccountOptions & SpendingOptions): Promise<void> {
   const evidence = readEvidence(await readTextFile(file, evidenceBytesMax), file)
   await using chain = await openChainFor(options)
-  const { contracts, chainId, format } = chain.addresses
-  requirePresent(format)
+  const { contracts, chainId } = chain.addresses
+  requireCurrentFormat(chain.addresses, 'reports of fraud')
   if (evidence.chainId !== chainId || evidence.policy !== contracts.SlashPolicy.address) {
     throw new Fault('input/invalid', `${file} is evidence for another network.`, {
       hint: 'Specify the network with --network.',

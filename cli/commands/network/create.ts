@@ -25,7 +25,6 @@ export interface CreateOptions extends SetupOptions {
   domain: string
   as?: string
   foundAnew?: boolean
-  requireKeys?: boolean
 }
 
 export async function networkCreate(options: CreateOptions): Promise<void> {
@@ -54,7 +53,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const { hours, uses } = usualInvitation
   const first = newInvitation('publisher', hours, usualUsesOf('administrator'))
   const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
-  const changes = initialChanges(options, first.key)
+  const changes = initialChanges(first.key)
   const place = edgeAddressOf(settings, peerKeyOf(key))
   const addresses = await server.terminal.step(`the network ${suffix} is created`, async () => {
     const { privateKey } = await openKeyFile(server.keyFile)
@@ -107,10 +106,10 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
 }
 
 /** `invitation` is the key of the invitation for the first administrator. */
-export function initialChanges({ requireKeys }: CreateOptions, invitation: string): TeamChange[] {
+function initialChanges(invitation: string): TeamChange[] {
   return [
     { kind: 'founded', administrators: [] },
-    ...(requireKeys === false ? [] : [{ kind: 'keysRequired' } as const]),
+    { kind: 'keysRequired' },
     { kind: 'invited', key: invitation, role: 'administrator', sites: 'all' },
   ]
 }

@@ -11,38 +11,38 @@ import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { timeText } from '../publish/publication-options.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
-import { confirmInheritance } from './inheritance-text.ts'
 import { roleText, sitesText } from './role-text.ts'
 
 export async function networkMembers(options: NetworkOptions & { json: boolean }): Promise<void> {
   const list = await listMembers(await chainRequestFor(options))
   if (options.json) return printJson(list)
-  const { isTeam, sequencer, members, invitations } = list
+  const { sequencer, members, invitations } = list
   const terminal = createTerminal()
-  const inTeam = (...cells: string[]): string[] => (isTeam ? cells : [])
   terminal.line()
   terminal.table(
-    ['member', 'role', 'address', 'key', ...inTeam('joined', 'sites')],
+    ['member', 'role', 'address', 'key', 'joined', 'sites'],
     members.map(member => [
       member.name,
       member.account === sequencer ? 'edge, sequencer' : member.role,
       (member.address ?? (member.role === 'edge' ? 'not started' : '')) +
         (member.isAnswering === false ? ' (no answer)' : ''),
       member.account,
-      ...inTeam(member.joinedAt === undefined ? '' : timeText(member.joinedAt), sitesText(member)),
+      member.joinedAt === undefined ? '' : timeText(member.joinedAt),
+      sitesText(member),
     ]),
   )
   terminal.line()
   if (list.isPartial) terminal.line('  Sites that you have no right to are not shown.\n')
   if (invitations.length === 0) return
   terminal.table(
-    ['invitation', 'role', 'valid until', 'uses left', ...inTeam('made by', 'sites')],
+    ['invitation', 'role', 'valid until', 'uses left', 'made by', 'sites'],
     invitations.map(({ id, role, expiresAt, usesLeft, by = '', sites, domains }) => [
       id,
       role,
       timeText(expiresAt),
       `${usesLeft}`,
-      ...inTeam(by, sitesText({ sites, domains })),
+      by,
+      sitesText({ sites, domains }),
     ]),
   )
   terminal.line()
@@ -83,20 +83,15 @@ export async function networkRole(
 export async function networkAssign(
   typedName: string,
   typed: string,
-  options: AdministrationOptions & { yes: boolean },
+  options: AdministrationOptions,
 ): Promise<void> {
   const name = await siteLabel(typedName)
-  const { heir, isTeam, applied } = await assignSite({
+  const { heir, applied } = await assignSite({
     ...(await administrator(options)).request,
     site: name,
     member: typed,
-    approve: (plan, parties) =>
-      confirmInheritance(plan, { ...parties, names: [name] }, options.yes).then(() => true),
   })
   if (applied !== undefined) warnOfLateEdges(applied)
   if (options.json) return printJson({ name, owner: heir.account })
-  const outcome = isTeam
-    ? `${heir.name} can change ${name}. Nobody has lost a right`
-    : `${name} belongs to ${heir.name}`
-  createTerminal().line(`\n  ${outcome}.\n`)
+  createTerminal().line(`\n  ${heir.name} can change ${name}. Nobody has lost a right.\n`)
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { servicesBy } from '../../../client/team/ending-services.ts'
 import type { KnownSecrets } from '../../../client/team/known-secrets.ts'
-import { isHarmless, needsConsent, type Removal } from '../../../client/team/removal-requests.ts'
+import { needsConsent } from '../../../client/team/removal-requests.ts'
 import type { RemovalPlan } from '../../../client/team/remove-member.ts'
 import { recordText } from '../../../services/discovery/record-text.ts'
 import { owner, signedRegistration, stranger } from '../../../services/discovery/testing-registrations.ts'
@@ -62,14 +62,6 @@ test('a removal lists the secrets that stay valid, and how to replace each', () 
     [{ secrets: [{ site: 'shop', key: 'TOKEN' }] }, /shop \(TOKEN\).*inxt secret set/],
   ] as const)
     assert.match(textWith({ ...none, ...some }), text)
-})
-
-test('before a conversion, a member without names is not harmless to remove if DNS keys may end', () => {
-  const plain = { isTeam: false, names: [], dnsKeys: [], unreadDomains: [] }
-  const harmless = (more: object) => isHarmless({ ...plain, ...more } as unknown as Removal, {})
-  assert.equal(harmless({}), true)
-  assert.equal(harmless({ dnsKeys: [{ domain: 'corp.example', name: 'acme', servers: [] }] }), false)
-  assert.equal(harmless({ unreadDomains: ['corp.example'] }), false)
 })
 
 test('only services admitted by the removed member stop', async () => {

@@ -1,5 +1,6 @@
 // What `inxt network remove` says before it removes a member from a team.
 
+import { listed } from '../../../base/text/counted.ts'
 import type { EndingServices } from '../../../client/team/ending-services.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
 import {
@@ -7,11 +8,14 @@ import {
   keyTexts,
   sentenceIf,
   teamWarnings,
+  type Wording,
 } from '../../../client/team/removal-sentences.ts'
 import type { RemovalChoices, RemovalPlan } from '../../../client/team/remove-member.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
-import { wording } from './inheritance-text.ts'
+import { timeText } from '../publish/publication-options.ts'
+
+const wording: Wording = { list: listed, time: timeText }
 
 type Removal = RemovalPlan & EndingServices
 

@@ -7,9 +7,7 @@ import { hostOf } from '../../../client/checks/delegation.ts'
 import { openToRead } from '../../../client/network/open-to-read.ts'
 import { findMember, type ListedMember, listMembers } from '../../../client/team/members.ts'
 import {
-  isHarmless,
-  ownedNames,
-  ownsNames,
+  needsConsent,
   previewRemoval,
   type Removal,
   type RemovalRequest,
@@ -18,7 +16,6 @@ import {
   requireShownRemoval,
 } from '../../../client/team/removal-requests.ts'
 import { planRemoval, requireNoTransfers } from '../../../client/team/remove-member.ts'
-import { serverKnowledge } from '../../../client/theft/exposure-sentences.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { Members } from '../../../registry-contract/built-in/io/members.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -27,7 +24,6 @@ import { canAsk } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning, resultTerminal } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { type Administration, type AdministrationOptions, administrator } from './administration.ts'
-import { confirmInheritance } from './inheritance-text.ts'
 import { findRecordChanges, printRecordChanges } from './record-changes.ts'
 import { confirmRemoval } from './removal-text.ts'
 
@@ -84,18 +80,11 @@ async function awaitOwnEntry({ rpc, addresses }: Administration['chain'], addres
 /** Fault input/declined. */
 async function approve(removal: Removal, request: RemovalRequest, options: RemoveOptions): Promise<boolean> {
   const { member, heir } = removal
-  const isEdge = member.role === 'edge'
-  if (isEdge && !removal.isTeam) printWarning(serverKnowledge(member.name))
-  if (removal.isTeam) await confirmRemoval(removal, { heir, keepsKeys: options.keepKeys }, options.yes)
-  else
-    await confirmInheritance(
-      removal,
-      { leaver: member.name, heir: heir?.name, names: removal.names },
-      options.yes,
-    )
-  const endsNothing = isHarmless(removal, { keepsKeys: options.keepKeys })
-  // Scripts for release 0.4.0 remove a server without --yes.
-  const asksForEdge = isEdge && canAsk() && (removal.isTeam ? endsNothing : removal.names.length === 0)
+  const choices = { heir, keepsKeys: options.keepKeys }
+  await confirmRemoval(removal, choices, options.yes)
+  const endsNothing = !needsConsent(removal, choices)
+  // A script may remove a server without --yes.
+  const asksForEdge = member.role === 'edge' && canAsk() && endsNothing
   if (asksForEdge) await requireConsent(options.yes)
   // The prompt may have been open for a long time.
   if (!options.yes && (asksForEdge || !endsNothing))
@@ -105,9 +94,7 @@ async function approve(removal: Removal, request: RemovalRequest, options: Remov
 }
 
 function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object {
-  const { dnsKeys, liveVersions, expiringZones } = removal
-  if (!removal.isTeam) return { domains: removal.domains, dnsKeys, liveVersions, expiringZones }
-  const { keys, deployKeys, services, exposure, knownSecrets } = removal
+  const { keys, deployKeys, dnsKeys, liveVersions, expiringZones, services, exposure, knownSecrets } = removal
   return {
     domains: [],
     keys,
@@ -131,16 +118,10 @@ export async function leaveNetwork(edge: Administration, options: RemoveOptions)
 
 export async function removeOwnEdge(edge: Administration, options: RemoveOptions): Promise<ListedMember> {
   const { chain, wallet } = edge
-  const { isTeam, members } = await listMembers(chain)
-  const own = findMember(members, wallet.address)
-  const names = isTeam ? [] : await ownedNames(chain, own.account)
-  if (names.length > 0)
-    throw ownsNames('this server', names, 'Transfer them first, with `inxt name transfer`.')
-  if (isTeam) {
-    const plan = await planRemoval(chain, own)
-    if (!options.stopTransfers) requireNoTransfers(plan)
-    await confirmRemoval({ ...plan, services: [], unreadSites: [] }, {}, options.yes)
-  }
+  const own = findMember((await listMembers(chain)).members, wallet.address)
+  const plan = await planRemoval(chain, own)
+  if (!options.stopTransfers) requireNoTransfers(plan)
+  await confirmRemoval({ ...plan, services: [], unreadSites: [] }, {}, options.yes)
   await new Members(chain.reader, chain.addresses).remove(wallet, own.account)
   return own
 }

@@ -29,13 +29,12 @@ import { createTerminal, noticeTerminal, printJson, resultTerminal } from '../..
 
 interface RuleOptions {
   dailyMax?: string
-  approvers?: string
 }
 
 const isoText = (seconds: number | undefined): string | null =>
   seconds === undefined ? null : new Date(seconds * 1000).toISOString()
 
-function accountJson({ payer, funds, terms, approvers, now, names, edges }: AccountState): object {
+function accountJson({ payer, funds, terms, now, names, edges }: AccountState): object {
   const { balance, available, dailyMax, leaving, withdrawableAt } = funds
   return {
     address: payer,
@@ -44,7 +43,6 @@ function accountJson({ payer, funds, terms, approvers, now, names, edges }: Acco
     dailyMaxWei: `${dailyMax}`,
     fundedUntil: isoText(fundedUntil(funds, now)),
     withdrawal: withdrawableAt === 0 ? null : { wei: `${leaving}`, at: isoText(withdrawableAt) },
-    approvers: approvers === undefined ? null : { needed: approvers.needed, keys: approvers.keys },
     terms:
       terms === undefined
         ? null
@@ -64,7 +62,7 @@ async function show(overview: AccountState, options: { json: boolean }, transact
       warnings: overview.warnings,
       ...(transaction !== undefined && { transaction }),
     })
-  const { payer, funds, terms, approvers, takesVouchers, now, names, edges } = overview
+  const { payer, funds, terms, now, names, edges } = overview
   const { balance, available, dailyMax, leaving, withdrawableAt } = funds
   const until = fundedUntil(funds, now)
   const taken = `at most ${amountText(dailyMax)} INXT a day; ${amountText(available)} INXT have accrued`
@@ -77,11 +75,6 @@ async function show(overview: AccountState, options: { json: boolean }, transact
     rows.push(['funded until', `${timeText(until)} UTC, even if edges bill the maximum`])
   if (withdrawableAt !== 0)
     rows.push(['withdrawal', `${amountText(leaving)} INXT from ${timeText(withdrawableAt)} UTC on`])
-  if (takesVouchers && approvers !== undefined)
-    rows.push([
-      'approvers',
-      `${approvers.needed} of these edges must sign a bill: ${approvers.keys.join(', ')}`,
-    ])
   if (terms !== undefined) {
     const accepted =
       names?.flatMap(({ name, isAccepted }) => (isAccepted ? name : [])).join(', ') ?? 'unknown'
@@ -124,18 +117,14 @@ const amountIn = (text: string | undefined): bigint | undefined =>
 export async function accountDeposit(text: string, options: SendingOptions & RuleOptions): Promise<void> {
   const amount = requireAmount(text)
   const dailyMax = amountIn(options.dailyMax)
-  await change(options, request =>
-    deposit({ ...request, amount, dailyMax, approvers: options.approvers?.split(',') }),
-  )
+  await change(options, request => deposit({ ...request, amount, dailyMax }))
 }
 
 export async function accountSet(options: SendingOptions & RuleOptions): Promise<void> {
   const dailyMax = amountIn(options.dailyMax)
-  if (dailyMax === undefined && options.approvers === undefined)
+  if (dailyMax === undefined)
     throw new Fault('input/invalid', 'There is nothing to set.', { hint: 'Use --daily-max.' })
-  await change(options, request =>
-    setAccountRules({ ...request, dailyMax, approvers: options.approvers?.split(',') }),
-  )
+  await change(options, request => setAccountRules({ ...request, dailyMax }))
 }
 
 /** Announces a withdrawal, or takes the one that is due. */
@@ -154,13 +143,12 @@ interface AllowOptions extends SendingOptions {
   count: number
   priceMax?: string
   scoreMin: string
-  arrears: boolean
   keep: boolean
   cover: boolean
 }
 
 export async function accountAllow(named: string[], options: AllowOptions): Promise<void> {
-  const { count, arrears: hasArrears, keep: isKeeping } = options
+  const { count, keep: isKeeping } = options
   if (!/^(0(\.\d+)?|1(\.0+)?)$/.test(options.scoreMin))
     throw new Fault(
       'input/invalid',
@@ -184,7 +172,6 @@ export async function accountAllow(named: string[], options: AllowOptions): Prom
       count,
       pricesMax,
       scoreMin,
-      hasArrears,
       isKeeping,
       isCovering: options.cover,
     }),

@@ -1,7 +1,7 @@
 // `inxt earnings`: what an edge earned and was not paid yet, its payment by hand, and the check of bills.
 
 import { amountText } from '../../../base/text/token-amount.ts'
-import type { Claim, Owed } from '../../../client/payments/claims.ts'
+import type { Owed } from '../../../client/payments/claims.ts'
 import {
   claimEarnings,
   type Earnings,
@@ -42,17 +42,16 @@ function spanOf(dues: readonly Owed[]): { start: number; end: number } {
   }
 }
 
-function claimJson({ dues, approvers = { needed: 0, keys: [] } }: Omit<Claim, 'prepare'>): object {
+function claimJson(dues: readonly Owed[]): object {
   return {
     epoch: spanOf(dues),
     earnedWei: `${total(dues, ({ amount }) => amount)}`,
     payableWei: `${total(dues, ({ payable }) => payable)}`,
-    approvers,
     bills: dues.map(({ payer, amount }) => ({ payer, wei: `${amount}` })),
     uses: dues
       .flatMap(({ charges }) => charges)
-      .flatMap(({ uses, payer, start: period, isConfirmed = false }) =>
-        uses.map(({ cost, ...use }) => ({ period, payer, ...use, wei: `${cost}`, isConfirmed })),
+      .flatMap(({ uses, payer, start: period }) =>
+        uses.map(({ cost, ...use }) => ({ period, payer, ...use, wei: `${cost}` })),
       ),
   }
 }
@@ -97,21 +96,22 @@ function printUnpaid(terminal: Terminal, { dues, uncovered }: Earnings): void {
 export async function earningsShow(options: EarningsOptions): Promise<void> {
   const unpaid = await readEarnings(await earningsRequest(options))
   if (!options.json) return printUnpaid(createTerminal(), unpaid)
-  const { peerKey, dues, uncovered, takesVouchers } = unpaid
-  const claims = takesVouchers || dues.length === 0 ? unpaid.claims : [{ dues }]
-  printJson({ peerKey, unpaidByOthersWei: `${uncovered}`, claims: claims.map(claimJson) })
+  const { peerKey, dues, uncovered } = unpaid
+  printJson({
+    peerKey,
+    unpaidByOthersWei: `${uncovered}`,
+    claims: dues.length === 0 ? [] : [claimJson(dues)],
+  })
 }
 
-/** Exits with 1 if the approvers refuse a voucher. */
 export async function earningsClaim(options: EarningsOptions & { yes: boolean }): Promise<void> {
   const output = noticeTerminal(options)
-  const { before, collected, refusals } = await claimEarnings({
+  const { before, collected } = await claimEarnings({
     ...(await earningsRequest(options)),
     onDetails: lines => output.line(`\n  ${lines.join('\n  ')}`),
   })
-  if (refusals.length > 0) process.exitCode = 1
   if (options.json)
-    printJson(collected.map(claim => ({ ...claimJson(claim), transaction: claim.transaction })))
+    printJson(collected.map(claim => ({ ...claimJson(claim.dues), transaction: claim.transaction })))
   else if (collected.length === 0) printUnpaid(output, before)
   else output.line()
 }
@@ -128,7 +128,7 @@ export async function earningsVerify(options: AccountOptions & { json: boolean }
       bills.map(({ edge, payer, start, end, amount, recomputed, unchecked }) => ({
         peerKey: edge?.peerKey ?? null,
         address: edge?.address ?? null,
-        payer: payer || null,
+        payer,
         epoch: { start, end },
         claimed: `${amount}`,
         recomputed: recomputed?.toString() ?? null,

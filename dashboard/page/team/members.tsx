@@ -1,5 +1,4 @@
-// The members and the open invitations of a private network. Administrators change them with their own key. Until a
-// network of release 0.3.0 converts, only the operator of the sequencer does.
+// The members and the open invitations of a private network. Administrators change them with their own key.
 
 import type { ListedMember, MemberRole } from '../../../client/team/members.ts'
 import type { TeamList } from '../../../client/team/team-requests.ts'
@@ -16,40 +15,29 @@ import { outcomeOf, textIf } from './outcome.tsx'
 import { RemoveMember } from './remove-member.tsx'
 import { capitalized, RoleFields, siteOption, sitesText, wordsIn } from './role-fields.tsx'
 
-interface Powers {
-  readonly canChange: boolean
-  /** Set only if the sequencer's key signs. */
-  readonly server: string | undefined
-}
-
-type ListProps = TeamList & Powers
+type ListProps = TeamList & { readonly canChange: boolean }
 
 const people = ['publisher', 'viewer', 'administrator'] as const
 
 export function Members() {
   const list = useOperation('member.list', {})
-  const { servers, rights } = useVisitor().visitor!
-  const { isTeam = true, members, sequencer } = list.result ?? {}
-  const address = members?.find(({ account }) => account === sequencer)?.address
-  const server = isTeam ? undefined : servers.find(one => one === address)
-  const powers = { server, canChange: rights?.role === 'administrator' || server !== undefined }
-  const note = isTeam
-    ? 'The team owns all sites and domains. Administrators invite and remove its members.'
-    : `Only the operator of ${address} invites and removes members, until the network is converted to a team.`
+  const { rights } = useVisitor().visitor!
+  const canChange = rights?.role === 'administrator'
+  const note = 'The team owns all sites and domains. Administrators invite and remove its members.'
   return (
     <OnChange reload={list.reload}>
       <Heading title="Members" note={note}>
-        {powers.canChange && <Invite server={server} />}
+        {canChange && <Invite />}
       </Heading>
       <Read of={list} what="members">
         {found => (
           <div class="grid">
             <Card class="wide" title="People and servers">
-              <MemberTable {...found} {...powers} />
+              <MemberTable {...found} canChange={canChange} />
             </Card>
             {rights !== null && <Devices members={found.members} />}
             <Card class="wide" title="Open invitations">
-              <Invitations {...found} {...powers} />
+              <Invitations {...found} canChange={canChange} />
             </Card>
           </div>
         )}
@@ -58,22 +46,20 @@ export function Members() {
   )
 }
 
-function Invite({ server }: Pick<Powers, 'server'>) {
-  const isTeam = server === undefined
+function Invite() {
   return (
     <OperationButton
       label="Invite"
       class="main"
       title="Create an invitation"
       confirm="Create the invitation"
-      operation={isTeam ? 'member.invite' : 'sequencer.invite'}
+      operation="member.invite"
       input={values => ({
         role: values['role'] as MemberRole,
         sites: siteOption(values),
         domains: wordsIn(values['domains']),
         hours: Number(values['hours']),
         uses: Number(values['uses']),
-        ...(!isTeam && { server }),
       })}
       command={values => ({
         command: 'network invite',
@@ -81,9 +67,9 @@ function Invite({ server }: Pick<Powers, 'server'>) {
         options: {
           hours: values['hours'],
           uses: values['uses'],
-          ...(isTeam && { site: siteOption(values), domain: wordsIn(values['domains']) }),
+          site: siteOption(values),
+          domain: wordsIn(values['domains']),
         },
-        ...(!isTeam && { server }),
       })}
       done={({ invitation, role, link }) => (
         <>
@@ -102,7 +88,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
         </>
       )}
     >
-      <RoleFields roles={isTeam ? [...people, 'edge'] : ['publisher', 'edge']} hasSites={isTeam} />
+      <RoleFields roles={[...people, 'edge']} hasSites />
       <div class="fields">
         <Field label="Valid for hours" name="hours" type="number" min={1} value={24} required />
         <Field label="Number of guests" name="uses" type="number" min={1} value={1} required />
@@ -153,10 +139,10 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
   )
 }
 
-function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProps) {
+function MemberTable({ members, sequencer, canChange }: ListProps) {
   const own = useVisitor().visitor!.member
   return (
-    <Table class="rows" heads={['Name', 'Role', ...(isTeam ? ['Sites'] : []), 'Key:optional', 'Actions']}>
+    <Table class="rows" heads={['Name', 'Role', 'Sites', 'Key:optional', 'Actions']}>
       {members.map(member => {
         const { account, name, role, address, isAnswering } = member
         return (
@@ -178,15 +164,13 @@ function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProp
                 {account === sequencer ? 'Edge, sequencer' : capitalized(role)}
               </Badge>
             </td>
-            {isTeam && <td class="breaks">{sitesText(member)}</td>}
+            <td class="breaks">{sitesText(member)}</td>
             <td class="hash optional" title={account}>
               {accountText(account)}
             </td>
             <td class="actions">
-              {canChange && isTeam && role !== 'edge' && <ChangeRole member={member} />}
-              {canChange && account !== sequencer && (
-                <RemoveMember member={member} members={members} server={server} />
-              )}
+              {canChange && role !== 'edge' && <ChangeRole member={member} />}
+              {canChange && account !== sequencer && <RemoveMember member={member} members={members} />}
             </td>
           </tr>
         )
@@ -195,7 +179,7 @@ function MemberTable({ members, sequencer, isTeam, canChange, server }: ListProp
   )
 }
 
-function Invitations({ invitations, canChange, server }: ListProps) {
+function Invitations({ invitations, canChange }: ListProps) {
   return (
     <Table
       class="rows"
@@ -219,13 +203,9 @@ function Invitations({ invitations, canChange, server }: ListProps) {
                 class="small"
                 title={`Revoke ${id}`}
                 isDangerous
-                operation={server === undefined ? 'member.revokeInvitation' : 'sequencer.revokeInvitation'}
-                input={() => ({ id, ...(server !== undefined && { server }) })}
-                command={() => ({
-                  command: 'network revoke',
-                  arguments: [id],
-                  ...(server !== undefined && { server }),
-                })}
+                operation="member.revokeInvitation"
+                input={() => ({ id })}
+                command={() => ({ command: 'network revoke', arguments: [id] })}
                 done="The invitation is revoked."
               >
                 <p>

@@ -2,13 +2,8 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedMember } from '../../../client/team/members.ts'
-import type { OwnerRemoval, Removal, TeamRemoval } from '../../../client/team/removal-requests.ts'
-import {
-  endingVersionsText,
-  inheritanceWarnings,
-  teamWarnings,
-  type Wording,
-} from '../../../client/team/removal-sentences.ts'
+import type { Removal } from '../../../client/team/removal-requests.ts'
+import { endingVersionsText, teamWarnings, type Wording } from '../../../client/team/removal-sentences.ts'
 import { Check, Field } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Warnings } from '../controls/states.tsx'
@@ -20,8 +15,6 @@ import { outcomeOf } from './outcome.tsx'
 interface RemoveProps {
   readonly member: ListedMember
   readonly members: readonly ListedMember[]
-  /** Until a conversion, the key of this server removes members. */
-  readonly server: string | undefined
 }
 
 /** The preview in the dialog. The server refuses a removal that would end anything else. */
@@ -38,12 +31,8 @@ const choicesOf = (members: readonly ListedMember[]) =>
   members.map(({ account, name }) => [account, `${name} (${accountText(account)})`] as const)
 
 export function RemoveMember(props: RemoveProps) {
-  const {
-    member: { account, name, role },
-    server,
-  } = props
+  const { account, name, role } = props.member
   const [shown, setShown] = useState<Shown>()
-  const signer = server === undefined ? {} : { server }
   return (
     <OperationButton
       label="Remove"
@@ -52,14 +41,13 @@ export function RemoveMember(props: RemoveProps) {
       isDangerous
       isWaiting={shown === undefined}
       onFailure={() => shown?.reload()}
-      operation={server === undefined ? 'member.remove' : 'sequencer.remove'}
+      operation="member.remove"
       input={({ heir, keepKeys, stopTransfers }) => ({
         member: account,
         heir: heir || undefined,
         keepsKeys: keepKeys !== undefined,
         stopsTransfers: stopTransfers !== undefined,
         shown: shown!.digest,
-        ...signer,
       })}
       command={({ heir, keepKeys, stopTransfers }) => ({
         command: 'network remove',
@@ -69,7 +57,6 @@ export function RemoveMember(props: RemoveProps) {
           'keep-keys': keepKeys !== undefined,
           'stop-transfers': stopTransfers !== undefined,
         },
-        ...signer,
       })}
       done={removed => outcomeOf(`${name} is removed.`, removed)}
     >
@@ -82,14 +69,9 @@ export function RemoveMember(props: RemoveProps) {
 function Preview({
   member: { account, name },
   members,
-  server,
   setShown,
 }: RemoveProps & { readonly setShown: (shown: Shown | undefined) => void }) {
-  const preview = useOperation(
-    server === undefined ? 'member.previewRemoval' : 'sequencer.previewRemoval',
-    { member: account, ...(server !== undefined && { server }) },
-    { isKept: false },
-  )
+  const preview = useOperation('member.previewRemoval', { member: account }, { isKept: false })
   const digest = preview.result?.digest
   useEffect(() => {
     setShown(digest === undefined ? undefined : { digest, reload: preview.reload })
@@ -102,11 +84,7 @@ function Preview({
         const transfers = removal.dnsKeys.flatMap(({ domain, servers }) => (servers.length > 0 ? domain : []))
         return (
           <>
-            {removal.isTeam ? (
-              <TeamEnds removal={removal} others={others} />
-            ) : (
-              <OwnerEnds removal={removal} others={others} />
-            )}
+            <TeamEnds removal={removal} others={others} />
             {transfers.length > 0 && (
               <Check
                 name="stopTransfers"
@@ -121,8 +99,8 @@ function Preview({
   )
 }
 
-interface EndsProps<Kind> {
-  readonly removal: Kind
+interface EndsProps {
+  readonly removal: Removal
   readonly others: readonly ListedMember[]
 }
 
@@ -141,10 +119,7 @@ function Ends({ named, general }: Readonly<Record<'named' | 'general', readonly 
   )
 }
 
-const dnsKeyTexts = ({ dnsKeys }: Removal): string[] =>
-  dnsKeys.map(key => `The key ${key.name} of ${key.domain}`)
-
-function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
+function TeamEnds({ removal, others }: EndsProps) {
   const {
     member: { account, name },
     sites,
@@ -153,7 +128,7 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
   const keys = [
     ...removal.keys.map(key => `The key ${key.name}`),
     ...removal.deployKeys.map(({ site }) => `The deploy key of ${site}`),
-    ...dnsKeyTexts(removal),
+    ...removal.dnsKeys.map(key => `The key ${key.name} of ${key.domain}`),
   ]
   const heirs = others.filter(one => one.role === 'publisher' && one.sites !== 'all')
   return (
@@ -182,44 +157,11 @@ function TeamEnds({ removal, others }: EndsProps<TeamRemoval>) {
   )
 }
 
-function OwnerEnds({ removal, others }: EndsProps<OwnerRemoval>) {
-  const {
-    member: { name },
-    names,
-    domains,
-  } = removal
-  const passed = domains.map(({ domain }) => domain)
-  return (
-    <>
-      <p>Only a new invitation brings {name} back. These are revoked:</p>
-      <Ends
-        named={[...removal.deployKeys.map(site => `The deploy key of ${site}`), ...dnsKeyTexts(removal)]}
-        general={[`The previews, Redis passwords, purge keys and service registrations of ${name}`]}
-      />
-      {passed.length > 0 && (
-        <p>The owner of each site gets its domains with their records: {passed.join(', ')}.</p>
-      )}
-      <Warnings texts={warningsOf(removal)} />
-      {names.length > 0 && (
-        <Field
-          label={`New owner of ${names.join(', ')}`}
-          name="heir"
-          choices={[['', 'Choose a member'], ...choicesOf(others)]}
-          hint="The new owner gets the content, functions, secrets, stored values and volumes."
-          required
-        />
-      )}
-    </>
-  )
-}
-
 const wording: Wording = { list: items => items.join(', '), time: timeText }
 
 function warningsOf(removal: Removal): string[] {
   const { name } = removal.member
-  const warnings = removal.isTeam
-    ? teamWarnings(removal, wording)
-    : inheritanceWarnings(removal, name, wording)
+  const warnings = teamWarnings(removal, wording)
   if (!removal.isLastAdministrator) return warnings
   return [
     `${name} is the last administrator. \`sudo inxt network invite administrator\` on a server makes another.`,

@@ -4,7 +4,6 @@
 import { urlOf } from '../../../client/hosting/read-application.ts'
 import type { ChangedName } from '../../../client/names/change-name.ts'
 import type { Network } from '../../../client/network/network-profile.ts'
-import { isHarmless } from '../../../client/team/removal-requests.ts'
 import { previewMark } from '../../../registry-contract/signed/site-secret.ts'
 import type { InputOf, OperationName, ResultOf } from '../operations/all-operations.ts'
 
@@ -140,14 +139,4 @@ export const serverCommands: Readonly<Record<string, Row>> = {
   'deny list': [0, [], ({ run }) => run('deny.list', {})],
   'deny add': [1, ['reason'], ({ run, options }, rule) => run('deny.add', { ...options, rule }).then(() => ({ rule }))],
   'deny remove': [1, [], ({ run }, rule) => run('deny.remove', { rule }).then(() => ({ rule }))],
-  'network invite': [1, ['hours', 'uses'], ({ run, options: { hours, uses } }, role) =>
-    run('sequencer.invite', { role, hours: number(hours), uses: number(uses) })],
-  'network revoke': [1, [], ({ run }, id) => run('sequencer.revokeInvitation', { id }).then(() => ({ revoked: id }))],
-  'network remove': [1, ['names-to', 'yes'], async ({ run, confirm, options }, member) => {
-    const { digest, ...removal } = await run('sequencer.previewRemoval', { member })
-    if (!isHarmless(removal, {})) await confirm(`Remove ${member}? The keys and services of this member end.`)
-    const done = await run('sequencer.remove', { member, heir: options['names-to'], shown: digest })
-    const delegation = removal.member.address && (await run('edge.checkDelegation', {}))
-    return { ...done, removed: removal.member.account, delegation }
-  }],
 }

@@ -7,7 +7,7 @@ test('no input for keys, members or secrets names a file, a wallet or a network'
     ['deployKey.create', { site: 'shop', scopes: [] }, { file: 'key.json' }],
     ['key.create', { name: 'ci', sites: 'all', scopes: ['publish'] }, { network: { rpc: '' } }],
     ['member.invite', { role: 'edge' }, { server: '127.0.0.2' }],
-    ['sequencer.invite', { role: 'edge', server: '127.0.0.2' }, { data: 'edge1' }],
+    ['deny.list', { server: '127.0.0.2' }, { data: 'edge1' }],
     ['member.revokeInvitation', { id: '4e6008b0' }, { id: 'invitation.txt' }],
     ['secret.delete', { site: 'shop', key: 'KEY', copies: 1 }, { wallet: 'other.json' }],
   ] as const

@@ -1,11 +1,7 @@
-// Operations on the members of a private network. Until a network of release 0.3.0 converts, only the key of its
-// sequencer can change them, so each change also has a row in which the edge of this machine signs.
+// Operations on the members of a private network.
 
 import * as v from 'valibot'
-import { findNetwork } from '../../../client/io/find-network.ts'
 import { omitEmpty } from '../../../client/operations/optional-lists.ts'
-import type { SignedRequest } from '../../../client/operations/signed-request.ts'
-import { edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { createDeviceLink, listDevices, revokeDevice } from '../../../client/team/devices.ts'
 import {
   previewRemoval,
@@ -21,17 +17,7 @@ import {
   revokeInvitation,
   setRole,
 } from '../../../client/team/team-requests.ts'
-import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
-import {
-  flag,
-  listOf,
-  operation,
-  type ServerContext,
-  serverOperation,
-  shown,
-  text,
-  whole,
-} from './operation.ts'
+import { flag, listOf, operation, shown, text, whole } from './operation.ts'
 
 const name = text(400)
 const roles = ['administrator', 'publisher', 'viewer'] as const
@@ -67,13 +53,6 @@ function removeAsShown({ shown, ...request }: RemovalRequest & { readonly shown:
       return true
     },
   })
-}
-
-async function signedByEdge({ request, server }: ServerContext): Promise<SignedRequest> {
-  const { data, settings } = await edgeSettings(server)
-  const account = edgeAccount(data, settings)
-  const network = { ...(await findNetwork(account)), walletFile: account.wallet }
-  return { ...request, network, openWallet: undefined }
 }
 
 export const memberOperations = {
@@ -120,24 +99,5 @@ export const memberOperations = {
   'device.revoke': operation({
     input: { device: name, keepsLinked: v.optional(v.boolean()) },
     run: (input, { request }) => revokeDevice({ ...input, ...request }),
-  }),
-  'sequencer.invite': serverOperation({
-    input: invitation,
-    async run(input, context) {
-      const edgeDefaults = edgeDefaultsOf((await edgeSettings(context.server)).settings)
-      return inviteMember({ ...input, ...(await signedByEdge(context)), edgeDefaults })
-    },
-  }),
-  'sequencer.revokeInvitation': serverOperation({
-    input: { id },
-    run: async (input, context) => revokeInvitation({ ...input, ...(await signedByEdge(context)) }),
-  }),
-  'sequencer.previewRemoval': serverOperation({
-    input: { member: name },
-    run: async (input, context) => preview({ ...input, ...(await signedByEdge(context)) }),
-  }),
-  'sequencer.remove': serverOperation({
-    input: removal,
-    run: async (input, context) => removeAsShown({ ...input, ...(await signedByEdge(context)) }),
   }),
 }

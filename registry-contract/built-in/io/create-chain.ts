@@ -37,7 +37,7 @@ export interface NewChain {
   readonly name: string
   readonly place: EdgeAddress
   readonly invitations: readonly NewInvitation[]
-  /** Without a change `founded`, names belong to persons as in release 0.3.0. */
+  /** The first changes of the team. */
   readonly changes?: readonly TeamChange[]
 }
 

@@ -61,15 +61,13 @@ export class ChainHistory {
     this.#domains = new Map(this.claims.map(({ name }) => [domainHash(name), name]))
   }
 
-  /** Faults: input/invalid on an open network, edge/failed, and those of the chain. */
+  /** Faults: input/invalid on an open network, and those of the chain. */
   static async open(rpc: Pick<Rpc, 'request'>, addresses: Addresses): Promise<ChainHistory> {
     if (addresses.builtIn === undefined)
       throw new Fault('input/invalid', `${addresses.suffix} is an open network, which has no members`, {
         hint: '`inxt history` lists the versions of a site, and `inxt domain dns history` the changes of a domain.',
       })
-    const found = teamEventsIn(await rpc.request(teamMethod, ['latest']))
-    if (found !== undefined) return new ChainHistory(rpc, addresses, found)
-    throw new Fault('edge/failed', 'the edge runs release 0.3.0, which cannot list the changes of a network')
+    return new ChainHistory(rpc, addresses, teamEventsIn(await rpc.request(teamMethod, ['latest'])))
   }
 
   /** Returns the newest first. Faults of the chain. */

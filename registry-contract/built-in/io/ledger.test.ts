@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test'
 import { queryObjects } from 'node:v8'
 import { gunzipSync } from 'node:zlib'
 import { MerkleStateManager } from '@ethereumjs/statemanager'
+import { Interface } from 'ethers/abi'
 import { Wallet as KeyWallet } from 'ethers/wallet'
 import { damageFile, damageKinds } from '../../../base/io/testing-damage.ts'
 import { proveName } from '../../io/request-proof.ts'
@@ -160,7 +161,11 @@ describe('the built-in chain', () => {
     await names(builder).setContenthash('mysite', content('b'))
     await members.remove(founder, ada.address)
     await assert.rejects(names(builder).setContenthash('mysite', content('c')), { code: 'access/denied' })
-    await members.assign(founder, 'mysite', founder.address)
+    const data = new Interface(['function assign(bytes32, address)']).encodeFunctionData('assign', [
+      childNode(network.addresses.suffixNode, 'mysite'),
+      founder.address,
+    ])
+    await founder.send({ to: network.addresses.builtIn!.members, data })
     const { owner, contenthash } = await names(founder).record('mysite')
     assert.deepEqual([owner, contenthash], [founder.address, content('b')])
   })

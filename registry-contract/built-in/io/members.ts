@@ -12,17 +12,10 @@ import { memberCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../../io/contract-call.ts'
 import { type Call, type Reader, revertOf } from '../../io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../../io/wallet/wallet.ts'
-import { childNode } from '../../names/label.ts'
 import { addressOfKey } from '../../signed/account-address.ts'
 import { signHash } from '../../signed/signed-text.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import {
-  addedDomainsMark,
-  inheritanceMark,
-  restoredDomainsMark,
-  staleKeyMark,
-  teamEdgeMark,
-} from '../team-calls.ts'
+import { joinMarks, staleKeyMark, teamEdgeMark } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -121,18 +114,12 @@ export class Members {
     const hint = 'Ask for a new one: `inxt network invite` creates it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, signature)
     const replaced = staleKey === undefined ? '' : staleKeyMark + staleKey.slice(2)
-    const marks = restoredDomainsMark + addedDomainsMark + replaced + teamEdgeMark
+    const marks = joinMarks + replaced + teamEdgeMark
     return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
   }
 
   remove(wallet: Wallet, account: string): Promise<Receipt> {
     return send(wallet, this.#call('remove', account))
-  }
-
-  /** The account inherits the name with its data and its domains (names/team.ts). */
-  assign(wallet: Wallet, label: string, account: string): Promise<Receipt> {
-    const { to, data } = this.#call('assign', childNode(this.#addresses.suffixNode, label), account)
-    return send(wallet, { to: to!, data: data + inheritanceMark })
   }
 
   #call(name: string, ...values: unknown[]): Call {

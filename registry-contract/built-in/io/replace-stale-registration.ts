@@ -1,8 +1,8 @@
-// Lets a reinstalled server replace the stale registration of its earlier edge.
+// Lets a reinstalled server replace the stale registration of its old identity.
 //
-// The earlier edge may be the sequencer or the only witness, so the new server could not even join. Its join therefore
+// The old identity may be the sequencer or the only witness, so the new server could not even join. Its join therefore
 // names the stale registration, and the edge that gets the join removes it. An invitation for an edge gives that right
-// anyway. The join comes first, because a removal ends the invitations that the earlier edge made or used.
+// anyway. The join comes first, because a removal ends the invitations that the old identity made or used.
 
 import { Transaction } from 'ethers/transaction'
 import { Fault } from '../../../base/fault.ts'

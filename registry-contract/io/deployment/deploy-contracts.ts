@@ -5,7 +5,6 @@
 // finished deployment is never replaced by accident: it stays whatever parameters, wallet or compiler the next run has,
 // and only `replace` creates another one. Then the file of the old one is kept under another name.
 
-import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { AbiCoder, Interface } from 'ethers/abi'
@@ -34,7 +33,7 @@ import { createChain } from '../chain-endpoint.ts'
 import { createViewCaller } from '../contract-call.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { nonceOf } from '../wallet/contract-reader.ts'
-import type { GasPrice, Receipt, Wallet } from '../wallet/wallet.ts'
+import type { GasPrice, Wallet } from '../wallet/wallet.ts'
 import type { Artifacts } from './compile.ts'
 import { confirmContracts } from './confirm-contracts.ts'
 import { readAddresses } from './read-contract-addresses.ts'
@@ -254,16 +253,6 @@ export async function codeHashAt(rpc: Rpc, address: string): Promise<string | un
   }
 }
 
-/** Describes a contract that was added to a finished deployment. Fault chain/reverted. */
-export async function createdBy(rpc: Rpc, creation: string, receipt: Receipt): Promise<Created> {
-  const { contract, blockNumber, transaction } = receipt
-  const codeHash = contract && (await codeHashAt(rpc, contract))
-  if (!contract || !codeHash)
-    throw new Fault('chain/reverted', `Transaction ${transaction} has created no contract.`)
-  const creationHash = createHash('sha256').update(creation).digest('hex')
-  return { address: contract, codeHash, creationHash, blockNumber }
-}
-
 async function create(options: DeployOptions, step: Step<ContractName>): Promise<Created> {
   const { rpc, wallet } = options
   const receipt = await wallet.send({ data: step.creation })
@@ -292,7 +281,7 @@ async function existingToken({
 }
 
 /** Moves the file of a replaced deployment; undefined if there is none. */
-export async function keepOldFile(file: string): Promise<void> {
+async function keepOldFile(file: string): Promise<void> {
   if (!existsSync(file)) return
   let count = 1
   const old = (): string => `${file.replace(/\.json$/, '')}.old-${count}.json`

@@ -9,7 +9,6 @@ import { Interface } from 'ethers/abi'
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { onFirstUse } from '../../../base/memoize.ts'
-import { claimChangeData } from '../../built-in/team-calls.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { claimCalls } from '../../deployment/contract-functions.ts'
 import { decodeEvent } from '../../names/decode-events.ts'
@@ -62,11 +61,6 @@ export function releaseCall({ contracts }: Addresses, domain: string): Call {
     to: contracts.DomainClaims.address,
     data: claims().encodeFunctionData('release', [domainHash(domain)]),
   }
-}
-
-/** Moves an inherited claim to a site, or releases it without one. DomainClaims knows only who made a claim. */
-export function inheritedClaimCall({ builtIn }: Addresses, claim: ClaimEntry, site?: string): Call {
-  return { to: builtIn!.members, data: claimChangeData(claim, site) }
 }
 
 /** Valid claims to `domain`, by owner. Faults: `access/denied`, `chain/unreachable`, `bytes/malformed`. */

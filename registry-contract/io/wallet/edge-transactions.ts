@@ -10,7 +10,7 @@ import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { parseIpv4 } from '../../../base/ip-address.ts'
-import type { Addresses } from '../../deployment/contract-addresses.ts'
+import { type Addresses, requireCurrentFormat } from '../../deployment/contract-addresses.ts'
 import { edgeCalls, firstEdgeCalls, memberCalls } from '../../deployment/contract-functions.ts'
 import { ipv6Hex } from '../../names/edge-address.ts'
 import { ownerClaimBytes } from '../../names/edge-owner.ts'
@@ -146,6 +146,7 @@ export function createEdgeTransactions({
   addresses,
   owner = addresses.builtIn?.members ?? wallet.address,
 }: EdgeTransactionsOptions) {
+  // Edges of the first deployment must renew their entries to be served, and get their stakes back.
   const isFirst = addresses.format === 1
   const registry = isFirst ? first : present
   const to = addresses.contracts.EdgeRegistry.address
@@ -182,8 +183,9 @@ export function createEdgeTransactions({
       : encode('setEndpoint', key, owner, endpoint)
     return wallet.send({ to, data })
   }
-  /** Creates an entry for a server that has a key of its own. The first deployment lacks this. */
+  /** Creates an entry for a server that has a key of its own. */
   const registerFor = async (edge: EdgeAddress, operatorKey: string, proof: OwnerProof, stake = 0n) => {
+    requireCurrentFormat(addresses, 'new edges')
     const wanted = await wantedStake(stake)
     const words = [requireKey(edge.peerKey), operatorKey, wallet.address, endpointOf(edge)]
     const call = encode('register', ...words, wanted, [proof.signedAt, proof.signature])
@@ -210,14 +212,9 @@ export function createEdgeTransactions({
           hint: `Run \`inxt edge authorize ${owner}\` here, and \`inxt edge register\` with the owner's wallet.`,
         })
       }
-      // In the first deployment an entry may belong to somebody else: the contract rejects the call with the reason.
       if (state.owner !== wallet.address) {
-        if (!isFirst) {
-          const signedAt = Math.max(await wallet.now(), Math.floor(realClock.now() / 1000))
-          return registerFor(edge, wallet.address, await signOwner(addresses, owner, signedAt, sign), stake)
-        }
-        const call = encode('register', requireKey(edge.peerKey), wallet.address, endpointOf(edge), wanted)
-        return payment.pay(spender, [call], async () => wanted)
+        const signedAt = Math.max(await wallet.now(), Math.floor(realClock.now() / 1000))
+        return registerFor(edge, wallet.address, await signOwner(addresses, owner, signedAt, sign), stake)
       }
       requireStake(state)
       if (state.withdrawableAt !== 0)
@@ -235,10 +232,8 @@ export function createEdgeTransactions({
       withdraw: (peerKey: string) => callFor('withdraw', peerKey),
       /** Puts the edge back on the list. */
       rebond(peerKey: string): Call {
-        if (!isFirst) return callFor('rebond', peerKey)
-        throw new Fault('input/invalid', 'In these contracts leaving cannot be undone.', {
-          hint: 'Withdraw the stake when it is due, and register the edge again.',
-        })
+        requireCurrentFormat(addresses, 'returns of edges')
+        return callFor('rebond', peerKey)
       },
     },
   }

@@ -1,8 +1,8 @@
-// Changes of a name that are one transaction each, encoded for the contracts of either deployment.
+// Changes of a name that are one transaction each.
 
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import type { Addresses } from '../../deployment/contract-addresses.ts'
+import { type Addresses, requireCurrentFormat } from '../../deployment/contract-addresses.ts'
 import { childNode, requireLabel } from '../../names/label.ts'
 import { createViewCaller } from '../contract-call.ts'
 import { readName, registryInterface } from '../read-name.ts'
@@ -41,14 +41,13 @@ export function renewalAttempt({ to }: Call, label: string, years: number): Atte
 export function createNameCalls(wallet: Wallet, addresses: Addresses, payment: Payment, registrar: Spender) {
   const callView = createViewCaller(wallet)
   const node = (label: string): string => childNode(addresses.suffixNode, requireLabel(label))
-  const isFirst = addresses.format === 1
   const registry = registryInterface(addresses)
   const toRegistry = (name: string, ...values: unknown[]): Call => {
     return { to: addresses.contracts.NameRegistry.address, data: registry.encodeFunctionData(name, values) }
   }
   const renewal = async (label: string, years: number): Promise<{ data: string; rent: bigint }> => {
     const words: unknown[] = [requireLabel(label), requireYears(years)]
-    if (!isFirst) words.push((await readName(wallet, addresses, label)).owner)
+    if (addresses.format !== 1) words.push((await readName(wallet, addresses, label)).owner)
     const [rent] = await callView(registrar.address, registrar.calls, 'price', label, years)
     return { data: registrar.calls.encodeFunctionData('renew', words), rent }
   }
@@ -68,23 +67,21 @@ export function createNameCalls(wallet: Wallet, addresses: Addresses, payment: P
     },
     /** The chain rejects a receiver that is a contract without support for ERC-721 tokens. `from` may be a team. */
     async transfer(label: string, to: string, from = wallet.address): Promise<Call> {
-      const words = [from, requireHex(to, 'an address', 20, 20), node(label)]
-      // In the first deployment the registrar is the ERC-721 contract.
-      if (!isFirst) return toRegistry('safeTransferFrom', ...words)
-      return { to: registrar.address, data: registrar.calls.encodeFunctionData('safeTransferFrom', words) }
+      requireCurrentFormat(addresses, 'transfers of names')
+      return toRegistry('safeTransferFrom', from, requireHex(to, 'an address', 20, 20), node(label))
     },
     /** The hash follows EIP-1577 and has at most 128 bytes in hexadecimal. `0x` removes the content. */
     setContenthash: async (label: string, hash: string) =>
       toRegistry('setContenthash', node(label), requireHash(hash, 'a content hash')),
     setZonehash: async (label: string, hash: string) =>
       toRegistry('setZonehash', node(label), requireHash(hash, 'a zone hash')),
-    /** The delegate may set the content, and in the first deployment also the zone. The zero address removes it. */
+    /** The delegate may set the content. The zero address removes it. */
     async setDelegate(label: string, delegate: string): Promise<Call> {
-      const name = isFirst ? 'setDelegate' : 'setContentDelegate'
-      return toRegistry(name, node(label), requireHex(delegate, 'an address', 20, 20))
+      requireCurrentFormat(addresses, 'deploy keys')
+      return toRegistry('setContentDelegate', node(label), requireHex(delegate, 'an address', 20, 20))
     },
     async setZoneDelegate(label: string, delegate: string): Promise<Call> {
-      if (isFirst) throw new Fault('input/invalid', 'These contracts have one delegate for content and zone.')
+      requireCurrentFormat(addresses, 'deploy keys')
       return toRegistry('setZoneDelegate', node(label), requireHex(delegate, 'an address', 20, 20))
     },
   }

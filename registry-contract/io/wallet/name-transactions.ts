@@ -11,7 +11,7 @@ import { AbiCoder, Interface } from 'ethers/abi'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
-import type { Addresses } from '../../deployment/contract-addresses.ts'
+import { type Addresses, requireCurrentFormat } from '../../deployment/contract-addresses.ts'
 import { firstRegistrarCalls, registrarCalls } from '../../deployment/contract-functions.ts'
 import { requireLabel } from '../../names/label.ts'
 import { graceMs, neverExpires } from '../../names/name-expiry.ts'
@@ -168,8 +168,7 @@ export class NameTransactions {
     progress('registering', 0)
     const calls = [this.#registrar.calls.encodeFunctionData('register', words)]
     // Wallets and markets can show the name only if its label is stored.
-    if (this.#addresses.format !== 1)
-      calls.push(this.#registrar.calls.encodeFunctionData('storeLabel', [label]))
+    calls.push(this.#registrar.calls.encodeFunctionData('storeLabel', [label]))
     // The premium falls every second, so the present price is enough for the next block.
     const pay = () => this.payment.pay(this.#registrar, calls, price)
     return retryOnRevert('CommitmentTooYoung', retries, pay).catch(error => {
@@ -209,6 +208,7 @@ export class NameTransactions {
     earlier = '',
   ): Promise<{ words: unknown[]; commitment: string }> {
     const years = requireYears(options.years ?? 1)
+    requireCurrentFormat(this.#addresses, 'new names')
     const contenthash = requireHash(options.contenthash ?? '0x', 'a content hash')
     const { sequence } = await this.record(label)
     const contract = `chain: ${this.#wallet.chainId}\nregistrar: ${this.#registrar.address}`
@@ -217,11 +217,9 @@ export class NameTransactions {
       utf8(await this.#wallet.sign(`INXT registration\n${contract}\n${name}${earlier}`)),
     )
     const words = [label, this.#wallet.address, years, `0x${toHex(secret)}`, contenthash]
-    const isFirst = this.#addresses.format === 1
-    const types = ['string', 'address', 'uint256', 'bytes32', 'bytes']
     const encoded = AbiCoder.defaultAbiCoder().encode(
-      isFirst ? types : ['uint256', 'address', ...types],
-      isFirst ? words : [this.#wallet.chainId, this.#registrar.address, ...words],
+      ['uint256', 'address', 'string', 'address', 'uint256', 'bytes32', 'bytes'],
+      [this.#wallet.chainId, this.#registrar.address, ...words],
     )
     const commitment = `0x${toHex(keccak_256(fromHex(encoded)!))}`
     // A commitment from a time when the sequencer's clock was ahead cannot be used or renewed until that time comes.

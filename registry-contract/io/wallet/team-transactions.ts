@@ -3,7 +3,7 @@
 import { Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import { onFirstUse } from '../../../base/memoize.ts'
-import type { Addresses } from '../../deployment/contract-addresses.ts'
+import { type Addresses, outdatedContracts } from '../../deployment/contract-addresses.ts'
 import { teamAccountCalls, teamCalls } from '../../deployment/contract-functions.ts'
 import { changeKinds, type StoredChange, scopeBits, storedRoles } from '../../names/open-teams.ts'
 import { createViewCaller } from '../contract-call.ts'
@@ -24,9 +24,7 @@ export function teamRegistryOf({ contracts, builtIn }: Addresses): string {
     throw new Fault('input/invalid', 'A private network is one team.', {
       hint: 'Use `inxt network invite`, `inxt network members` and `inxt network remove`.',
     })
-  throw new Fault('chain/mismatch', 'This network has no contract for teams.', {
-    hint: 'The creator of the network adds it with `inxt network deploy --add-teams`, and hands out the new profile.',
-  })
+  throw outdatedContracts('teams')
 }
 
 /** `name` is the sender's name in the new team. */

@@ -16,9 +16,9 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { readAhead } from '../../../base/io/read-ahead.ts'
-import { sendForReceipt } from '../../built-in/send-transaction.ts'
 import { isPrivateNetwork } from '../../deployment/known-chains.ts'
 import type { Rpc } from '../json-rpc.ts'
+import { withReceipt } from '../rpc-endpoint.ts'
 import { type Call, createReader, faultOf, nonceOf, type Reader } from './contract-reader.ts'
 import { builtInFees, estimateGas, type Fees, type GasPrice, readFees, readGasPrice } from './fees.ts'
 import type { KeySigner } from './key-signer.ts'
@@ -228,7 +228,7 @@ class Sender {
       const { transaction, costMax } = await this.#sign(call, purpose, nonceMin)
       await this.#sent?.add(transaction)
       const answer = isPrivateNetwork(this.#options)
-        ? await sendForReceipt(rpc, transaction.signed)
+        ? await rpc.request('eth_sendRawTransaction', [transaction.signed, withReceipt])
         : await rpc.request('eth_sendRawTransaction', [transaction.signed])
       // Some endpoints say so of a transaction that they have just accepted (MetaMask/metamask-extension#3669).
       if ('result' in answer || /already (known|imported)|known transaction/i.test(answer.refusal.message)) {

@@ -19,15 +19,7 @@ import { readNewest } from '../../io/log-reader.ts'
 import type { Reader } from '../../io/wallet/contract-reader.ts'
 import { type Prices, priceNames } from '../prices.ts'
 import { BillCount, type PaymentLogs } from './count-bills.ts'
-import {
-  billIn,
-  billsIn,
-  chargedEvent,
-  PaymentContracts,
-  type SentBill,
-  voucherEvent,
-  type WantedBills,
-} from './read-payments.ts'
+import { billsIn, PaymentContracts, type SentBill, type WantedBills } from './read-payments.ts'
 
 export const accountInterface = new Interface(accountCalls)
 export const paymentInterface = new Interface(edgePaymentCalls)
@@ -117,7 +109,7 @@ const refusalsMax = 10
 async function paymentLogs(source: BillSource, { payer, since = 0 }: WantedBills): Promise<PaymentLogs> {
   const { rpc, addresses, onMissing } = source
   const contracts = new PaymentContracts(source)
-  const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince(payer)))
+  const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince()))
   await count.expect(payer === undefined ? await source.payers() : [payer])
   const height = await heightAt(rpc)
   const from = Math.min(addresses.contracts.PaymentAccounts!.blockNumber, height)
@@ -152,32 +144,4 @@ async function paymentLogs(source: BillSource, { payer, since = 0 }: WantedBills
 /** Returns bills, oldest first. Faults of the chain. */
 export async function billsOn(source: BillSource, wanted: WantedBills): Promise<SentBill[]> {
   return billsIn((await paymentLogs(source, wanted)).bills, wanted)
-}
-
-const charges = new Interface([
-  'event Charged(address indexed payer, address indexed to, uint96 amount, uint96 unpaid, uint24 sequence)',
-])
-
-/** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of the chain. */
-export async function vouchersOn(source: BillSource) {
-  const { events, bills } = await paymentLogs(source, {})
-  const logs = [...events, ...bills]
-    .filter(({ topics }) => topics[0] === chargedEvent || topics[0] === voucherEvent)
-    .sort((a, b) => a.blockNumber - b.blockNumber || a.blockIndex - b.blockIndex)
-  const vouchers: (SentBill & { readonly payers: readonly string[] })[] = []
-  let payers: string[] = []
-  let amount = 0n
-  // The charges of a voucher are logged right before it.
-  for (const log of logs) {
-    const charge = charges.parseLog({ topics: [...log.topics], data: log.data })?.args
-    if (charge === undefined) {
-      vouchers.push({ ...billIn(log), payers, amount })
-      payers = []
-      amount = 0n
-    } else {
-      payers.push(`${charge['payer']}`.toLowerCase())
-      amount += charge['amount'] + charge['unpaid']
-    }
-  }
-  return vouchers
 }

@@ -4,8 +4,7 @@
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { bytesToHex, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js'
 import { Fault } from '../../../base/fault.ts'
-import type { Addresses } from '../../deployment/contract-addresses.ts'
-import type { VoucherRules } from '../../earlier-releases/reported-earnings.ts'
+import { type Addresses, outdatedContracts } from '../../deployment/contract-addresses.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
 import { childNode } from '../../names/label.ts'
 import { parseData } from '../../sync/parse-answers.ts'
@@ -72,29 +71,22 @@ export interface SentBill extends Bill {
 
 const billedEvent = hashOf('Billed(uint48,address,uint40,uint40,uint96,uint256)')
 export const chargedEvent = hashOf('Charged(address,address,uint96,uint96,uint24)')
-/** Emitted by the contract of release 0.2.0. */
-export const voucherEvent = hashOf('EdgePaid(uint48,address,bytes24,uint40,uint40,uint256)')
 
-/** A voucher has several payers, so its `payer` is empty, and its `amount` is what the edge received. */
-export function billIn({ topics, data }: { topics: readonly string[]; data: string }): SentBill {
+function billIn({ topics, data }: { topics: readonly string[]; data: string }): SentBill {
   const word = wordsOf(`0x${topics.slice(1).map(digitsOf).join('')}${data.slice(2)}`)
-  const entry = Number(word(0))
-  const received = word(5)
-  return topics[0] === voucherEvent
-    ? { entry, payer: '', start: Number(word(3)), end: Number(word(4)), amount: received, received }
-    : {
-        entry,
-        payer: addressOf(word(1)),
-        start: Number(word(2)),
-        end: Number(word(3)),
-        amount: word(4),
-        received,
-      }
+  return {
+    entry: Number(word(0)),
+    payer: addressOf(word(1)),
+    start: Number(word(2)),
+    end: Number(word(3)),
+    amount: word(4),
+    received: word(5),
+  }
 }
 
 export interface WantedBills {
   readonly payer?: string | undefined
-  /** Entry of the edge. Its bills include its vouchers. */
+  /** Entry of the edge. */
   readonly entry?: number
   /** Second up to which bills may be missing; by default none may. */
   readonly since?: number
@@ -102,23 +94,9 @@ export interface WantedBills {
 
 /** Returns the wanted bills among the logs of `billFilter`. */
 export const billsIn = (logs: readonly Parameters<typeof billIn>[0][], { entry }: WantedBills): SentBill[] =>
-  logs.map(billIn).filter(bill => (entry === undefined ? bill.payer !== '' : bill.entry === entry))
-
-/** `needed` of the edges with these operator keys must sign a voucher. */
-export interface Approvers {
-  readonly needed: number
-  readonly keys: readonly string[]
-}
-
-/** The approvers with this id sign for the periods that begin in [from, until). */
-interface Approval {
-  readonly id: string
-  readonly from: number
-  readonly until: number
-}
+  logs.map(billIn).filter(bill => entry === undefined || bill.entry === entry)
 
 const collector = `0x${bytesToHex(utf8ToBytes('collector')).padEnd(64, '0')}`
-const unlimited = 2n ** 128n
 
 /** Per call. */
 const namesMax = 500
@@ -128,10 +106,8 @@ export class PaymentContracts {
   /** Addresses of PaymentAccounts and EdgePayments. */
   readonly accounts: string
   readonly payments: string
-  /** False if `payments` is the contract of release 0.2.0. */
+  /** False if `payments` takes vouchers. Accounts can then only be read and emptied. */
   readonly hasTerms: boolean
-  /** Address of release 0.2.0's contract, if the network began with it. */
-  readonly voucherContract: string | undefined
   readonly chainId: number
   readonly #rpc: Caller
   readonly #addresses: Addresses
@@ -147,10 +123,14 @@ export class PaymentContracts {
     this.accounts = PaymentAccounts.address
     this.payments = EdgePayments.address
     this.hasTerms = addresses.paymentFormat === 2
-    this.voucherContract = this.hasTerms ? addresses.voucherContract : this.payments
     this.chainId = addresses.chainId
     this.#rpc = rpc
     this.#addresses = addresses
+  }
+
+  /** Fault `input/invalid`. */
+  requireTerms(): void {
+    if (!this.hasTerms) throw outdatedContracts('payments to edges')
   }
 
   async periodS(): Promise<number> {
@@ -159,68 +139,7 @@ export class PaymentContracts {
 
   /** Whether edges can bill now. They cannot during the notice of a new contract. */
   async isOpen(): Promise<boolean> {
-    return this.hasTerms && (await read(this.#rpc, this.payments, 'isOpen()'))(0) !== 0n
-  }
-
-  /** Whether the network still pays through the contract of release 0.2.0. */
-  async takesVouchers(): Promise<boolean> {
-    if (this.voucherContract === undefined) return false
-    return (
-      (await read(this.#rpc, this.accounts, 'holds(bytes32,address)', collector, this.voucherContract))(0) !==
-      0n
-    )
-  }
-
-  /** Returns the second at which that contract stops. It is infinite until the governor has announced it. */
-  async vouchersUntil(): Promise<number> {
-    const word = await read(
-      this.#rpc,
-      this.accounts,
-      'grants(bytes32,address)',
-      collector,
-      this.voucherContract!,
-    )
-    return Number(word(1)) || Number.POSITIVE_INFINITY
-  }
-
-  async voucherRules(): Promise<VoucherRules> {
-    const unconfirmedMax = (await read(this.#rpc, this.voucherContract!, 'unconfirmedMax()'))(0)
-    return { periodS: await this.periodS(), unconfirmedMax }
-  }
-
-  /** Returns the end of the last voucher that these approvers signed for an edge. */
-  async voucherEnd(entry: number, id: string): Promise<number> {
-    return Number((await read(this.#rpc, this.voucherContract!, 'paidUntil(uint48,bytes24)', entry, id))(0))
-  }
-
-  /** Returns the present approvers of an account, and then the former ones. */
-  async approvals(payer: string): Promise<Approval[]> {
-    const word = await read(this.#rpc, this.accounts, 'account(address)', payer)
-    return [
-      { id: `0x${digitsOf(word(7))}`, from: Number(word(8)), until: Number.POSITIVE_INFINITY },
-      { id: `0x${digitsOf(word(9))}`, from: Number(word(10)), until: Number(word(8)) },
-    ].filter(({ from }) => from !== 0)
-  }
-
-  async approvers(id: string): Promise<Approvers> {
-    const word = await read(this.#rpc, this.accounts, 'approversOf(bytes24)', id)
-    const keys: string[] = []
-    while (keys.length < word(3)) keys.push(addressOf(word(4 + keys.length)))
-    return { needed: Number(word(1)), keys }
-  }
-
-  /** Under that contract, an account with approvers pays every edge for all its names. */
-  async voucherStanding(entry: number, payer: string, sites: readonly string[]): Promise<Standing> {
-    const approvals = await this.approvals(payer)
-    const pricesMax = Object.fromEntries(priceNames.map(name => [name, unlimited]))
-    const ends = await Promise.all(approvals.map(({ id }) => this.voucherEnd(entry, id)))
-    return {
-      ...(await this.funds(payer)),
-      paidUntil: Math.max(0, ...ends),
-      owed: 0n,
-      offers: approvals.map(({ from }) => ({ from, cap: unlimited, pricesMax })),
-      acceptedFrom: new Map(sites.map(site => [site, 0])),
-    }
+    return (await read(this.#rpc, this.payments, 'isOpen()'))(0) !== 0n
   }
 
   entryOf(peerKey: string, owner: string): Promise<EntryOnChain> {
@@ -293,16 +212,17 @@ export class PaymentContracts {
     return { address: this.accounts, ...(payer && { topics: [null, `0x${digitsOf(payer)}`] }) }
   }
 
-  /** Returns the filter for the bills of one account, or for all bills and vouchers. `billIn` reads its logs. */
+  /** Returns the filter for the bills of one account, or for all bills. `billsIn` reads its logs. */
   billFilter(payer?: string): object {
-    if (payer !== undefined)
-      return { address: this.payments, topics: [billedEvent, null, `0x${digitsOf(payer)}`] }
-    const address = [...new Set([this.payments, this.voucherContract ?? this.payments])]
-    return { address, topics: [[billedEvent, voucherEvent]] }
+    const topics = payer === undefined ? [billedEvent] : [billedEvent, null, `0x${digitsOf(payer)}`]
+    return { address: this.payments, topics }
   }
 
-  /** Returns the second after which each charge has a log in `billFilter`. A voucher does not name its payers. */
-  async billedSince(payer?: string): Promise<number> {
-    return payer === undefined || this.voucherContract === undefined ? 0 : await this.vouchersUntil()
+  /** Returns the second after which each charge has a log in `billFilter`. The charges of vouchers have none. */
+  async billedSince(): Promise<number> {
+    const former = this.hasTerms ? this.#addresses.voucherContract : this.payments
+    if (former === undefined) return 0
+    const word = await read(this.#rpc, this.accounts, 'grants(bytes32,address)', collector, former)
+    return Number(word(1)) || Number.POSITIVE_INFINITY
   }
 }

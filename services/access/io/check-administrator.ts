@@ -32,7 +32,7 @@ export function administratorCheck(
   }
 }
 
-/** A network that is not converted has no roles, and only its edges administer it. */
+/** Without a team, only the edges administer a network. */
 function refusalFor(network: Network, account: string): string | undefined {
   const team = network.team()
   if (team.rosterOf(account) !== undefined)

@@ -39,7 +39,6 @@ import {
   askerOfEdgeDefaults,
   edgeDefaultsMethod,
 } from '../../../registry-contract/built-in/new-edge-defaults.ts'
-import { withReceipt } from '../../../registry-contract/built-in/send-transaction.ts'
 import {
   openEnvelope,
   peerKeyOf,
@@ -50,6 +49,8 @@ import {
 import { expiryOfInvitation, staleKeyMark } from '../../../registry-contract/built-in/team-calls.ts'
 import type { Addresses, BuiltInChain } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../../registry-contract/io/json-rpc.ts'
+import { withReceipt } from '../../../registry-contract/io/rpc-endpoint.ts'
+import type { Call } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import type { Caller } from '../../access/key-check.ts'
 import type { StorageContext } from '../../edge-context.ts'
 import type { Problems } from '../../health/problems.ts'
@@ -222,6 +223,11 @@ export class BuiltIn implements Rpc {
     const { Members } = await import('../../../registry-contract/built-in/io/members.ts')
     const wallet = await this.#openWallet()
     await new Members(wallet, this.#parts.addresses).revoke(wallet, key)
+  }
+
+  /** Sends a transaction of this edge's account. Faults as `revokeInvitation`. */
+  async send(call: Call): Promise<void> {
+    await (await this.#openWallet()).send(call)
   }
 
   /** Does nothing: the edge's disposable stack closes the copy. */

@@ -16,7 +16,7 @@ import { bucketCount } from '../api/attester.ts'
 export const digestOf = (parts: readonly (string | number)[]): string =>
   hash('sha256', parts.join(' '), 'base64url').slice(0, 22)
 
-/** Uses the spelling of the contract and its order, so that an edge of release 0.5.0 gets the same digest. */
+/** Uses the spelling of the contract and its order, so that every edge gets the same digest. */
 export function claimsDigest(claims: readonly Pick<ClaimEntry, 'name' | 'owner' | 'site'>[]): string {
   return digestOf(claims.map(({ name, owner, site }) => `${claimSpelling(name)} ${owner} ${site}`).sort())
 }

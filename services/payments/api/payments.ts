@@ -1,17 +1,15 @@
-// The routes for payments: the statements behind the bills of an edge, its prices, and the reports and vouchers for the
-// contract of release 0.2.0.
+// The routes for payments: the statements behind the bills of an edge, and its prices.
 
 import * as v from 'valibot'
 import { defineRoutes, numberParameter } from '../../../base/api/route.ts'
-import { about, hex, type Infer, recordOf, wholeNumber } from '../../../base/schema.ts'
+import { about, hex, recordOf, wholeNumber } from '../../../base/schema.ts'
 import { textToSign } from '../../../base/signed-texts.ts'
 
-/** Reason given by routes that refuse what they still answered in release 0.2.0. */
+/** Why a public answer lists no usage. */
 export const privateUse =
   'The usage of a site is private on this network. Its owner reads it with `inxt account review`, and ' +
   'the operator of an edge with `inxt earnings show`.'
 
-const reports = about(v.array(v.unknown()), 'Signed reports.')
 const second = v.optional(numberParameter(0, Number.MAX_SAFE_INTEGER), '0')
 const word = v.pipe(v.string(), v.regex(/^[a-z0-9-]{1,63}$/))
 
@@ -35,21 +33,6 @@ const periodUse = v.object({
 })
 
 const place = v.object({ payer: hex(20), start: wholeNumber })
-
-const voucher = v.object({
-  entry: about(wholeNumber, 'The number of the entry of the edge in the registry.'),
-  payee: about(hex(20), 'The payout address of that entry.'),
-  start: about(wholeNumber, 'The start of the usage, in seconds since 1970.'),
-  end: wholeNumber,
-  bills: v.pipe(
-    v.array(
-      v.object({ payer: hex(20), amount: about(v.pipe(v.string(), v.regex(/^\d{1,28}$/)), 'INXT wei.') }),
-    ),
-    v.maxLength(500),
-  ),
-})
-
-export type Voucher = Infer<typeof voucher>
 
 /** Returns the text that an account signs to read statements. Valid only on a channel opened by `holder`. */
 export function statementText(network: string, holder: string): string {
@@ -81,8 +64,7 @@ export const paymentApi = defineRoutes({
   reports: {
     method: 'GET',
     path: '/inxt/usage-reports',
-    summary:
-      'Returns the signed prices of this edge, or the reports of all edges while a network takes vouchers.',
+    summary: 'Returns the signed prices of this edge.',
     caller: 'page',
     rate: { perS: 10, burst: 100 },
     query: v.object({
@@ -90,32 +72,9 @@ export const paymentApi = defineRoutes({
       until: about(second, 'The period begins before this time.'),
     }),
     response: v.object({
-      reports,
-      next: about(v.nullable(wholeNumber), 'The `from` of the next page, or null.'),
+      reports: about(v.array(v.unknown()), 'Signed reports.'),
+      next: about(v.optional(v.null()), 'Always null.'),
       withheld: about(v.optional(v.string()), 'Why the reports list no usage.'),
     }),
-  },
-  sendReports: {
-    method: 'POST',
-    path: '/inxt/usage-reports',
-    summary:
-      'Delivers reports. Once the contract of release 0.2.0 is replaced, the edge keeps only their prices.',
-    caller: 'anybody',
-    refusal: 'payment/refused',
-    rate: { perS: 20, burst: 200 },
-    bytesMax: 8 * 1024 * 1024,
-    body: v.object({ reports }),
-    response: v.object({}),
-  },
-  voucher: {
-    method: 'POST',
-    path: '/inxt/vouchers',
-    summary: 'Signs a voucher for all that is due to another edge, while the contract of release 0.2.0 pays.',
-    caller: 'anybody',
-    refusal: 'payment/refused',
-    rate: { perS: 1, burst: 100 },
-    bytesMax: 64 * 1024,
-    body: v.object({ peerKey: hex(32), voucher }),
-    response: v.object({ signature: hex(65) }),
   },
 })

@@ -20,7 +20,7 @@ export interface SendingChain {
 }
 
 /** Fault `payment/refused` if the server has no key. */
-export async function openEdgeWallet(
+async function openEdgeWallet(
   context: Context,
   { addresses, readKey }: SendingChain,
   rpc: Rpc,

@@ -9,7 +9,6 @@ import type { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { inOneStep, openDatabase } from '../../../base/io/database.ts'
 import { type PeriodUse, type Use, weekPeriods } from '../../../registry-contract/payments/bills.ts'
 import { pricesFromJson } from '../../../registry-contract/payments/prices.ts'
-import type { UsageReport } from '../../../registry-contract/payments/usage-report.ts'
 import type { Counted, SiteUse } from '../unreported-usage.ts'
 
 export const ledgerFile = 'payments.sqlite'
@@ -81,7 +80,6 @@ export class Ledger {
     inOneStep(this.#database, () => {
       if (page !== undefined) this.#add(page)
       this.#setState('reading', reading)
-      this.#setState('hasCounted', true)
     })
   }
 
@@ -176,32 +174,6 @@ export class Ledger {
       // The availability of a period depends on the week before it.
       this.#sql.run`DELETE FROM period2 WHERE start < ${start - weekPeriods * this.#periodS}`
       this.#sql.run`DELETE FROM copy2 WHERE start < ${start}`
-    })
-  }
-
-  /** Takes over this edge's own reports of release 0.2.0, until the edge has counted by itself. */
-  importReports(peerKey: string): void {
-    const table = this.#sql.get`SELECT 1 FROM sqlite_schema WHERE name = 'report1'`
-    if (table === undefined || this.#state('hasCounted')) return
-    inOneStep(this.#database, () => {
-      let at: number | undefined
-      const rows = this.#sql.all`
-        SELECT report FROM report1 WHERE peer = ${peerKey} AND start NOT IN (SELECT start FROM period2) ORDER BY start`
-      for (const row of rows) {
-        const { start, prices, owner, uses } = JSON.parse(`${row['report']}`) as UsageReport
-        const paid = uses
-          .filter(({ payer }) => payer !== owner)
-          // That release charged applications for their use.
-          .map(use =>
-            use.service === 'hosting' && use.unit !== 'requests'
-              ? { ...use, unit: `reserved-${use.unit}` }
-              : use,
-          )
-        if (Object.keys(prices).length > 0) this.#add({ start, prices, servedS: this.#periodS, uses: paid })
-        at = start + this.#periodS
-      }
-      const counted = this.#sql.get`SELECT counted FROM counted1`?.['counted']
-      if (at !== undefined) this.#setState('reading', { at, counted: JSON.parse(`${counted ?? '{}'}`) })
     })
   }
 
