@@ -244,7 +244,7 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'publish/too-few-copies': [undefined, 'Try again when more edges are available.'],
 }
 
-/** For `name/invalid`, which clients of release 0.2.0 expect if a valid label has no owner or no site. */
+/** Meaning of `name/invalid` if a valid label has no owner or no site. */
 export const unknownNameMeaning = 'The edge knows no such site.'
 
 export interface FaultOptions {
@@ -253,7 +253,11 @@ export interface FaultOptions {
   /** Advice for a terminal, which follows `hint`. The dashboard folds it. */
   readonly terminalHint?: string | undefined
   readonly cause?: unknown
+  readonly details?: FaultDetails | undefined
 }
+
+/** Facts for the program that handles a Fault. They travel with it between processes, so check each before use. */
+export type FaultDetails = Readonly<Record<string, unknown>>
 
 export class Fault extends Error {
   readonly code: FaultCode
@@ -263,11 +267,13 @@ export class Fault extends Error {
   readonly terminalHint: string
   /** What the error means. The standard text for the code, unless the code covers several cases. */
   readonly meaning: string
+  readonly details: FaultDetails | undefined
 
   constructor(code: FaultCode, what: string, options: FaultOptions = {}) {
     super(printableLines(what), options.cause === undefined ? undefined : { cause: options.cause })
     this.name = 'Fault'
     this.code = code
+    this.details = options.details
     this.meaning = printableLines(options.meaning ?? faultCodes[code][0])
     this.terminalHint = printableLines(options.terminalHint ?? '')
     const hint = printableLines(options.hint ?? faultCodes[code][1])

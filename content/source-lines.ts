@@ -18,8 +18,8 @@ const start = '\n//# sourceLines='
 const width = 5
 const recordWidth = 4 * width
 const namesLengthMax = 256 * 1024
-/** Code size limit of release 0.3.0 edges, which a line table must not push a bundle over. */
-const bytesMax = 10 * 1024 * 1024
+/** Size limit of code at an edge, which a line table must not push a bundle over. */
+const bytesMax = 32 * 1024 * 1024
 const base64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
 const field = (value: number): string => value.toString(36).padStart(width, '0')
 

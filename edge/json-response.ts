@@ -12,6 +12,7 @@ export interface Problem {
   readonly what: string
   readonly meaning: string
   readonly hint: string
+  readonly details?: Fault['details']
 }
 
 export function json(status: number, value: unknown, fields: readonly Field[] = []): IngressResponse {
@@ -43,7 +44,8 @@ export function errorJson(
 /** Converts the Fault of a route: 4xx if the client can fix the request, 5xx if it can only retry. */
 export function faultJson(fault: Fault): IngressResponse {
   const [what, meaning, hint] = fault.responseLines()
-  return json(statusOfFault[fault.code], { code: fault.code, what, meaning, hint } satisfies Problem)
+  const { code, details } = fault
+  return json(statusOfFault[code], { code, what, meaning, hint, details } satisfies Problem)
 }
 
 export const statusOfFault: Record<FaultCode, number> = {

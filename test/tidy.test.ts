@@ -56,7 +56,7 @@ const mayImport: Record<string, readonly string[]> = {
     'edge/rules/query-matcher.ts',
     'edge/rules/rule-mistake.ts',
     'edge/rules/site-rule.ts',
-    'edge/earlier-releases/encoded-rule.ts',
+    'edge/rules/encoded-rule.ts',
     'edge/sites',
     'overlay',
     'registry-contract',

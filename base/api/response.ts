@@ -16,6 +16,7 @@ const problem = v.pipe(
     what: v.string(),
     meaning: v.optional(v.string()),
     hint: v.optional(v.string()),
+    details: v.optional(v.record(v.string(), v.unknown())),
   }),
 )
 
@@ -66,6 +67,7 @@ export function readResponse<R extends JsonRoute>(
     what = `status ${status} for ${route.path}`,
     meaning,
     hint,
+    details,
   } = sent.success ? sent.output : {}
   if (code === 'http/404' || code === 'http/405')
     throw new UnknownRouteFault(
@@ -81,6 +83,7 @@ export function readResponse<R extends JsonRoute>(
   throw new SentFault(ownCode, edge, printableText(what), status, {
     meaning: ownCode === code && meaning ? printableText(meaning) : undefined,
     hint: hint && printableText(hint),
+    details,
   })
 }
 

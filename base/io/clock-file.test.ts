@@ -31,7 +31,7 @@ for (const [what, text, createdAt, isOld] of [
     assert.deepEqual([history.hasAge(yearAgo, 7 * dayMs), history.recentJumpMs()], [isOld, 0])
   })
 
-test('a file of release 0.7.0 opens, and each jump is saved with the field that it requires', async t => {
+test('a file of release 0.7.0 opens with its jumps', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-clock-'))
   t.after(() => rm(folder, { recursive: true }))
   const before = realClockHistory.saved()
@@ -41,7 +41,7 @@ test('a file of release 0.7.0 opens, and each jump is saved with the field that 
   await writeFile(file, JSON.stringify({ version: 1, date, runningMs: 0, jumps: [jump] }))
   await (await openClockFile(folder, silentLog))[Symbol.asyncDispose]()
   assert.partialDeepStrictEqual(JSON.parse(await readFile(file, 'utf8')).jumps, [
-    { at: 0, byMs: dayMs, isDowntime: false, openMs: 0 },
-    { isDowntime: true, openMs: 0 },
+    { at: 0, byMs: dayMs, isDowntime: false },
+    { isDowntime: true },
   ])
 })

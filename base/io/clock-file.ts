@@ -17,11 +17,7 @@ const newFolderMs = 3_600_000
 const fileIn = (folder: string): string => join(folder, 'clock.json')
 const parse = (json: unknown) => (v.is(savedClockHistory, json) ? [json] : undefined)
 
-function text(): string {
-  const saved = history.saved()
-  // Release 0.7.0 requires `openMs`.
-  return JSON.stringify({ ...saved, jumps: saved.jumps.map(jump => ({ ...jump, openMs: 0 })) })
-}
+const text = (): string => JSON.stringify(history.saved())
 
 /** Returns the history that another process keeps. */
 export async function readClockFile(folder: string): Promise<ClockHistory> {

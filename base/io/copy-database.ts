@@ -61,7 +61,7 @@ async function copyPaused(from: string, to: string): Promise<void> {
     if (await tryCopy(from, to)) return
   }
   throw new Fault('state/locked', `${from} changes too fast to be copied`, {
-    hint: 'Restart the edge if it still runs an earlier release. Otherwise try again at a quieter time.',
+    hint: 'Try again at a quieter time.',
   })
 }
 

@@ -1,5 +1,5 @@
-// Copies a file in a process that may not call fchown. libuv's copy calls it, and the filter of system calls in the
-// units of release 0.5.0 and earlier kills the process for that.
+// Copies a file in a process that may not call fchown. libuv's copy calls it, and a systemd unit with
+// `SystemCallFilter=~@privileged` kills the process for that.
 
 import { constants } from 'node:fs'
 import * as fs from 'node:fs/promises'

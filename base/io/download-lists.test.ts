@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdtempDisposable, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises'
+import { mkdtempDisposable, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { createServer, type IncomingHttpHeaders, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -79,12 +79,11 @@ test('a list is written only if it has changed, also without validators', async 
   }
 })
 
-test('a copy of release 0.5.0 counts as checked when it was written', async t => {
+test('a copy without the time of its last check is renewed', async t => {
   const { url, copy, downloads, open, text } = await downloadsFrom(t, (_, response) => response.end(list))
   downloads[Symbol.dispose]()
   await writeFile(copy, 'old.example\n')
-  await utimes(copy, 1000, 1000)
-  assert.equal((await open()).checkedAt(url), 1_000_000)
+  assert.equal((await open()).checkedAt(url), undefined)
   await eventually('the old copy is renewed', async () => (await text()) === list)
 })
 

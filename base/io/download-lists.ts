@@ -142,8 +142,8 @@ export async function openListDownloads(
   for (const url of urls) {
     const copy = await stateOf(fileOf(url))
     if (copy === undefined) await writeWhole(fileOf(url), '').catch(cause => fail(url, cause))
-    // Release 0.5.0 wrote the copy at each check.
-    else if (copy.size > 0) checks.set(url, ((await stateOf(checkFileOf(fileOf(url)))) ?? copy).mtimeMs)
+    const check = copy?.size ? await stateOf(checkFileOf(fileOf(url))) : undefined
+    if (check !== undefined) checks.set(url, check.mtimeMs)
   }
   let rounds = 0
   const pauseMs = (): number => (rounds++ === 0 ? firstMs : checkedEveryMs)

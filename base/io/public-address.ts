@@ -8,7 +8,6 @@
 
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { protocolPhrases } from '../api/protocol-phrases.ts'
 import { createHostResolver } from './host-addresses.ts'
 
 export interface Guard {
@@ -19,7 +18,8 @@ export interface Guard {
 
 export class NotPublic extends Error {
   constructor() {
-    super(protocolPhrases.privateAddress)
+    // Release 0.9.0 demands this text.
+    super('it has no public address, or that of an edge')
   }
 }
 

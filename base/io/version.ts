@@ -26,7 +26,7 @@ export function programVersion(): ProgramVersion {
   return (known ??= { version: packageJson.version, commit: (commitOf(root) ?? gitHead)?.slice(0, 7) })
 }
 
-/** Such as `0.4.0 (commit 1a2b3c4)`. */
+/** Such as `1.2.3 (commit 1a2b3c4)`. */
 export function versionText({ version, commit } = programVersion()): string {
   return commit === undefined ? version : `${version} (commit ${commit})`
 }

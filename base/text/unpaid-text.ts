@@ -11,7 +11,7 @@ const texts = {
 
 export type UnpaidCause = keyof typeof texts
 
-/** Edges of release 0.6.0 state no cause. Without `edge`, the command is one that names the edge. */
+/** An unknown cause gets a general text. Without `edge`, the command is one that names the edge. */
 export function unpaidText(cause: string | undefined, site: string, edge?: string) {
   const [reason, command] = Object.hasOwn(texts, cause ?? '')
     ? texts[cause as UnpaidCause]

@@ -1,7 +1,6 @@
 // Judges what the edges report: whether they answer, and whether a change could be made now. No change is made.
 
 import { type EdgeProblem, type EdgeStatus, isFailing, problemSubjectsMax } from '../../base/api/edge.ts'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { outdatedPartnerHint } from '../partners/outdated-partner.ts'
@@ -115,7 +114,7 @@ function problemsOf(status: EdgeStatus, all: readonly EdgeStatus[]): CheckResult
     .map(problem => {
       const isFatal = isServing && isFailing(problem) && kindsForVisitors.includes(problem.kind)
       const what = printableText(`${address}: ${problem.what}`)
-      const hint = printableText(problem.hint.replace(protocolPhrases.onThisServer, `on ${address}`))
+      const hint = printableText(problem.hint.replace('on this server', `on ${address}`))
       return { ...(isFatal ? visitorsFail : warning)(printableText(problem.kind), what, hint), edge: address }
     })
   for (const one of checkLoadedDomains(status))

@@ -10,7 +10,6 @@ import { isPrivateNetwork } from '../../registry-contract/deployment/known-chain
 import { readName } from '../../registry-contract/io/read-name.ts'
 import {
   isEnvName,
-  laterTimeIn,
   previewMark,
   secretBytesMax,
   secretsPurpose,
@@ -177,8 +176,8 @@ async function change(
       at = await send(request.isPreview ? previewMark + key : key, value, at).then(
         () => undefined,
         error => {
-          const later = isFault(error, 'secret/refused') ? laterTimeIn(error.message) : undefined
-          if (later === undefined || signatures === signaturesMax) throw error
+          const later = isFault(error, 'secret/refused') ? error.details?.['changedAt'] : undefined
+          if (typeof later !== 'number' || signatures === signaturesMax) throw error
           return timeAfter([later], Date.now())
         },
       )

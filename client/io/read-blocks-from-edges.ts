@@ -4,7 +4,6 @@ import { setMaxListeners } from 'node:events'
 import { buffer } from 'node:stream/consumers'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault } from '../../base/fault.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
@@ -13,6 +12,7 @@ import { blockBytesMax } from '../../content/dag/block.ts'
 import { formatCid, inlineBytes, verifies } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { grantLifeMsMax } from '../../registry-contract/signed/upload-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { actsAsMember, wayAsMember } from './as-member.ts'
 
@@ -69,8 +69,8 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
     if (answer === undefined) return undefined
     if (answer.status === 200 && answer.body !== undefined && verifies(cid, answer.body)) return answer.body
     if (answer.status !== 403) return 'lacking'
-    // All refusals have the same code.
-    return answer.body?.includes(protocolPhrases.wrongClock) ? 'clock' : 'refused'
+    const skewMs = Math.abs(Date.parse(answer.headers.date ?? '') - Date.now())
+    return skewMs > grantLifeMsMax / 2 ? 'clock' : 'refused'
   }
   return {
     get: rememberRecent(async cid => {

@@ -17,8 +17,8 @@ test('does not warn of a redirect, a log-in, or an API without a start page', ()
 
 test('writes whole sentences, with or without a cause and a remedy', () => {
   assert.equal(warningFor(500, ''), 'The start page answers 500.')
-  assert.equal(
-    warningFor(502, 'its port is not allowed.'),
-    'The start page answers 502: its port is not allowed. The operator can add the port to origin.ports on each edge.',
+  assert.match(
+    warningFor(502, 'TLS failed: self-signed certificate.')!,
+    /^The start page answers 502: TLS failed: self-signed certificate\. The origin must send its whole chain\./,
   )
 })

@@ -10,7 +10,7 @@ import { formatCid, isRawCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
-import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
+import { decodeRule } from '../../edge/rules/encoded-rule.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parsePattern } from '../../edge/sites/path-pattern.ts'
 import {

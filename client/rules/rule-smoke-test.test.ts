@@ -109,13 +109,16 @@ test('the page of a rule fills in its patterns', () => {
 test('a failing sign-in service stops the rule, unless only a minority of other operators fails to reach it', () => {
   const judge = (isPrivate: boolean, ...statuses: number[]) =>
     judgeSignIn(
-      statuses.map((status, i) => ({ edge: `192.0.2.${i}`, status, cause: 'its port is not allowed' })),
+      statuses.map((status, i) => ({
+        edge: `192.0.2.${i}`,
+        status,
+        cause: 'its port is not allowed: see origin.ports',
+      })),
       { path: '/', isPrivate },
     ).join()
   const refusal = {
     code: 'publish/broken',
-    message: /\/ would answer 502 at 192\.0\.2\.1/,
-    hint: /origin\.ports/,
+    message: /\/ would answer 502 at 192\.0\.2\.1.*origin\.ports/,
   }
   assert.throws(() => judge(true, 401, 502, 401), refusal)
   assert.throws(() => judge(false, 401, 502), refusal)

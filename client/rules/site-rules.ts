@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
-import { requireEncodable } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
+import { refuseReservedPaths } from '../../edge/rules/encoded-rule.ts'
 import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { isInForce, isPass, type RuleChange } from '../../services/rules/api.ts'
@@ -286,7 +286,7 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
       hint: 'Specify addresses, countries, user agents or a query. To block everybody, use the path /*.',
     })
   // A rule that cannot be stored must fail before its password replaces another one.
-  requireEncodable(rule)
+  refuseReservedPaths(rule)
   return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
 }
 

@@ -1,7 +1,6 @@
 // Requests a page of a site from one edge, as a visitor would.
 
 import type { Duplex } from 'node:stream'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { keepAliveClock } from '../../base/io/clock.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
@@ -166,13 +165,9 @@ export function outcomeText({ status, failure }: PageAnswer): string {
   return status === null ? pageFailures['no-answer'] : `answers ${status}`
 }
 
-/** Returns the remedy if the page says that the edge has refused the address, port or certificate of an origin. */
+/** Returns the remedy if the page says that the edge has refused the certificate of an origin. */
 export function originHint({ status, about }: PageAnswer): string | undefined {
   if (status !== 502) return undefined
-  if (about.includes(protocolPhrases.privateAddress))
-    return 'For a private address, the operator adds its network to origin.privateNetworks on each edge.'
-  if (about.includes(protocolPhrases.forbiddenPort))
-    return 'The operator can add the port to origin.ports on each edge.'
   // OpenSSL's words.
   if (/: (self-signed|unable to (verify|get local issuer)).* certificate/.test(about))
     return (

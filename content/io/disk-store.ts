@@ -84,7 +84,7 @@ export async function openDiskStore(options: DiskStoreOptions): Promise<DiskStor
     await makeFolder(join(options.folder, 'shards'))
     // The folder itself stays, because a full disk has no space for a new one.
     await mkdir(half, { recursive: true })
-    // The manifest of the cache is here so that earlier releases, which would miss its purges, delete it.
+    // The manifest of the saved cache is here too (edge/io/saved-cache/cache-folder.ts).
     for (const name of await readdir(half))
       if (name !== 'response-cache.json') await rm(join(half, name), { recursive: true, force: true })
     await restoreBlocks(options, { eviction, verified, flusher })

@@ -16,7 +16,7 @@ type GaugeRow = readonly [
   labelNames?: string[],
 ]
 
-/** The alert rules of release 0.3.0 treat every kind of `inxt_problem` but `stale` as critical. */
+/** The kinds of `inxt_problem`. All others are kinds of `inxt_warning`. */
 const sickKinds: readonly string[] = ['clock', 'disk', 'twin', 'changes', 'split', 'stale']
 
 function byKind(kinds: readonly string[]): (status: EdgeStatus) => Sample[] {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { startEdge, startOrigin } from '../../edge/io/testing-proxy.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import type { GrantCheck } from '../../services/access/check-grant.ts'
@@ -14,7 +13,7 @@ async function start(t: TestContext, waitMs?: number) {
     if (url === '/crash') to.destroy()
     else if (url !== '/hang') to.writeHead(Number(url!.slice(1))).end('private text')
   })
-  const refuses = (origin: string) => (origin === service.url ? undefined : protocolPhrases.forbiddenPort)
+  const refuses = (origin: string) => (origin === service.url ? undefined : 'its port is not allowed')
   const { pull } = await startEdge(t, { pull: { refuses } })
   const routes = createSignInTestRoute({ pull, now: Date.now }, granted, waitMs)
   const ask = (url: string) =>

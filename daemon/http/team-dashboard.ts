@@ -80,7 +80,7 @@ export function openTeamDashboard(options: TeamDashboardOptions): () => Handler 
       throw isFault(error) ? notSignedIn() : error
     })
     finished(stream, () => forwarded.release(network))
-    // The dashboard needs none, and that of release 0.5.0 refuses more than 16 KiB.
+    // The dashboard needs no cookies.
     const fields = request.fields.filter(([name]) => !isNamed(name, 'cookie'))
     const { method, target, body, signal } = request
     return forwardRequest(stream, { method, target, fields, body, signal })

@@ -280,6 +280,11 @@ export class CertificateManager implements Certificates {
     return managed?.failures ? managed.failureReason : undefined
   }
 
+  /** Whether the last attempt for `host` failed because DNS leads elsewhere. */
+  awaitsDns(host: string): boolean {
+    return this.#hosts.get(host)?.dnsCheckAt !== undefined
+  }
+
   /** Returns the certificates that visitors depend on: their hosts are served, and no wildcard replaces them. */
   inUse(): StoredCertificate[] {
     return [...this.#hosts].flatMap(([host, { certificate }]) =>

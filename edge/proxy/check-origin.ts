@@ -1,7 +1,6 @@
 // One health check of a server of an origin. It follows the path of a visitor's request, with the same guards, TLS
 // settings, secrets and tunnel.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { Check } from '../../base/health-checks/check-definition.ts'
 import {
   checkUserAgent,
@@ -132,19 +131,12 @@ function follow(
   return secure && checkOrigin(secure, check, { fields }, after)
 }
 
-/** `what` says why this edge does not contact the server. */
-export function resultOfRefusal(what: string): CheckResult {
-  if (what === protocolPhrases.privateAddress) return notChecked(`${what}: see origin.privateNetworks`)
-  if (what === protocolPhrases.forbiddenPort) return notChecked(`${what}: see origin.ports`)
-  return notChecked(what)
-}
-
 /** Errors that mean that the edge itself lacks descriptors, buffers or ports. */
 const shortageCodes = ['EMFILE', 'ENFILE', 'ENOBUFS', 'EADDRNOTAVAIL']
 
 function resultOfFailure(outcome: OriginFailure, check: OriginCheck): CheckResult {
   const { failure, what, connectCode = '', isOfHost } = outcome
-  if (failure === 'refused') return outcome.isOfSecret ? failing(what) : resultOfRefusal(what)
+  if (failure === 'refused') return outcome.isOfSecret ? failing(what) : notChecked(what)
   if (shortageCodes.includes(connectCode)) return notChecked('the edge cannot open a connection')
   // A server for gRPC alone answers, but not in HTTP/1.1.
   if (failure === 'malformed' && check.isDefault) return healthy

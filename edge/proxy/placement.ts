@@ -31,7 +31,7 @@ type Call = FunctionVersion &
   OriginRequest['nearEdge'] &
   Pick<OriginRequest, 'visit'> & { readonly route: string }
 
-/** Precedes the call, as JSON in base64. Release 0.8.0 takes the value for another version, and declines. */
+/** Precedes the call, as JSON in base64. */
 const callMark = 'function '
 const ran: Field = [shieldField, 'ran']
 

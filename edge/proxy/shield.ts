@@ -45,7 +45,7 @@ interface ShieldOptions {
   readonly now: () => number
 }
 
-/** Follows the version in a relayed request. Release 0.8.0 takes it for another version, and declines. */
+/** Follows the version in a relayed request. */
 const relayMark = '; relay'
 /** A shield sends this field if its cache keeps the pages of users with cookies and API keys to themselves. */
 const carefulField: Field = ['x-inxt-credentials', 'private']

@@ -39,7 +39,7 @@ export interface RoutingOptions {
 
 /** The file that marks a site as having functions. */
 export const optionsFile = '_functions.json'
-/** `$schema` of that file in a version with `placement`. Release 0.8.0 ignores this key, but refuses any new one. */
+/** `$schema` of that file in a version with `placement`. Published versions have it under their hash. */
 export const placementSchema = 'inxt:placement'
 /** Cloudflare Pages, and frameworks that build for it, give this name to a program for the whole site. */
 export const workerName = '_worker.js'

@@ -1,6 +1,4 @@
 // How the URLs of pages end. A site chooses that with two fields of `_headers`, which are never sent.
-//
-// Earlier releases skip every field that begins with X-Inxt-, so they serve such a site in the default style.
 
 const trailingSlashField = 'X-Inxt-Trailing-Slash'
 const htmlExtensionField = 'X-Inxt-Html-Extension'

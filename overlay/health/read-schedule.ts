@@ -8,7 +8,7 @@ type Entry = { incarnation: number; dueAt: number; tries: number; isRead: boolea
 
 const readsMax = 16
 const retryMs = 1000
-/** Members that are not edges, and edges of earlier releases, never answer. */
+/** Members that are not edges never answer. */
 const retryMsMax = 600_000
 /** The regular reads find a clock that drifts. */
 const regularMs = 10_000

@@ -19,14 +19,16 @@ const errorTextMax = 500
 
 export function writeMessage(stream: Duplex, id: number, content: Uint8Array | Fault): void {
   const isError = content instanceof Fault
-  const payload = isError
-    ? Buffer.from(JSON.stringify({ code: content.code, what: content.message.slice(0, errorTextMax) }))
-    : content
+  const payload = isError ? faultBytes(content) : content
   const head = Buffer.allocUnsafe(headBytes)
   head.writeUInt32BE(payload.length)
   head.writeUInt32BE(id, 4)
   head[8] = Number(isError)
   stream.write(Buffer.concat([head, payload]))
+}
+
+function faultBytes({ code, message, details }: Fault): Uint8Array {
+  return Buffer.from(JSON.stringify({ code, what: message.slice(0, errorTextMax), details }))
 }
 
 /** Reads one message and leaves later bytes in the stream. Rejects if it is incomplete or too large. */
@@ -58,9 +60,11 @@ function messageOf(head: Buffer, payload: Uint8Array): ChannelMessage {
 /** The error that a peer sent. Its text is not trusted. */
 export function faultIn({ payload }: ChannelMessage, host: string): Fault {
   try {
-    const { code, what } = JSON.parse(Buffer.from(payload).toString())
+    const { code, what, details } = JSON.parse(Buffer.from(payload).toString())
     if (Object.hasOwn(faultCodes, code))
-      return new Fault(code as FaultCode, `${host}: ${printableText(`${what}`.slice(0, errorTextMax))}`)
+      return new Fault(code as FaultCode, `${host}: ${printableText(`${what}`.slice(0, errorTextMax))}`, {
+        details,
+      })
   } catch {
     // A malformed error is reported like an unknown one.
   }

@@ -11,7 +11,6 @@ import { once } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
@@ -210,7 +209,10 @@ export class PeerChannel {
       const [name = '', ...subject] = (fromUtf8(opening.payload) ?? '').split(' ')
       const service = this.#services.get(name)
       if (service === undefined)
-        throw new Fault('net/unreachable', `${protocolPhrases.unknownService} "${name}"`)
+        // Release 0.9.0 demands this text.
+        throw new Fault('net/unreachable', `this edge has no service "${name}"`, {
+          details: { isUnknownService: true },
+        })
       if (!service.isPublic) await this.verify(from.peer)
       const take = service.accept(from, subject.join(' '))
       writeMessage(stream, 0, new Uint8Array())
@@ -233,8 +235,7 @@ export class PeerChannel {
 
 function refusalIn(reply: ChannelMessage, host: string): Fault {
   const fault = faultIn(reply, host)
-  const isUnknown = fault.message.startsWith(`${host}: ${protocolPhrases.unknownService} "`)
-  return isUnknown ? new UnknownServiceFault(fault.code, fault.message) : fault
+  return fault.details?.['isUnknownService'] ? new UnknownServiceFault(fault.code, fault.message) : fault
 }
 
 function hostOf({ remoteAddr }: Connection): string {

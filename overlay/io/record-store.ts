@@ -166,6 +166,6 @@ function listedIn(row: SqlRow, once: (text: string) => string): Listed {
 /** Returns undefined if the row is damaged. */
 function decodeIntact({ checksum, bytes }: SqlRow): SignedRecord | undefined {
   if (!(bytes instanceof Uint8Array) || crc32(bytes) !== checksum) return undefined
-  // A record of an earlier release may be unreadable.
+  // A signed record cannot be converted, so one in another format is dropped.
   return unlessFault(() => decodeRecord(bytes))
 }

@@ -23,6 +23,7 @@ const whole = 1n << BigInt(keyBitsMax)
 const slot = whole / 8n
 const gap = whole / 256n
 
+/** All peers must divide the keys alike, so the slots of `client/` stay, although no record has such a key. */
 const prefixes: readonly (readonly [prefix: string, coding: Coding])[] = [
   ['client/4/', 'bits'],
   ['client/6/', 'bits'],

@@ -22,7 +22,7 @@ const passing = (isValid: (text: string) => boolean) => v.pipe(v.string(), v.che
 const between = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
 
-/** The checks that release 0.5.0 knows. It refuses a registration with any other one. */
+/** The checks without options. */
 export const earlierServiceCheckPattern = /^(none|tcp|udp|http:\/[!-~]{0,200})$/
 
 const schema = v.object({

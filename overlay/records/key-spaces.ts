@@ -30,15 +30,14 @@ import { type SignedRecord, valueBytesMax } from './record.ts'
 import {
   decodeAddress,
   decodeCertificate,
-  decodeClient,
   decodePeer,
   decodeProvider,
   decodeReport,
 } from './value-formats.ts'
 
-export type SpaceName = 'certificate' | 'client' | 'holder' | 'name' | 'offer' | 'peer' | 'service' | 'trust'
+export type SpaceName = 'certificate' | 'holder' | 'name' | 'offer' | 'peer' | 'service' | 'trust'
 /** Why a rule rejects a record. */
-export type RuleViolation = 'malformed' | 'not-its-own' | 'out-of-prefix'
+export type RuleViolation = 'malformed' | 'not-its-own'
 
 export type Space = {
   /** The pattern must match the part after `space/`. */
@@ -73,32 +72,19 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     share: 0.02,
     violation: (_rest, { value }) => void decodeCertificate(value),
   },
-  /** `client/4/<bits>` and `client/6/<bits>` hold the location of clients. Only release 0.8.0 uses them. */
-  client: {
-    keyPattern: /^(4\/[01]{0,32}|6\/[01]{0,128})$/,
-    valueBytesMax: 96,
-    ttlMsMax: dayMs,
-    perKeyMax: 16, // several edges see the same clients
-    share: 0.1,
-    violation(rest, { value }) {
-      const { prefix } = decodeClient(value)
-      const isTooLong = rest.startsWith('4') && prefix.length > 32
-      return isTooLong || !prefix.startsWith(rest.slice(2)) ? 'out-of-prefix' : undefined
-    },
-  },
   /** `holder/<cid>`: the publisher stores this content. */
   holder: {
     keyPattern: /^[a-zA-Z0-9]{1,120}$/,
     valueBytesMax: 98, // 34 bytes and a coordinate
     ttlMsMax: 2 * dayMs, // the maximum of the setting records.ttlMs
     perKeyMax: 64, // an edge asks a few providers; more are of no use
-    share: 0.2,
+    share: 0.3,
     violation: (_rest, { value, publisher }) =>
       decodeProvider(value).provider === publisher ? undefined : 'not-its-own',
   },
   /**
-   * `name/<labels from the top>` holds the registry entry of a name with its proof. Earlier releases write a suffix of
-   * several labels with its dots. Such a record is not stored, but it is no reason to ban its sender.
+   * `name/<labels from the top>` holds the registry entry of a name with its proof. A key with dots is not stored, but it
+   * is no reason to ban its sender.
    */
   name: {
     keyPattern: /^[a-z0-9.-]{1,180}(\/[a-z0-9-]{1,63}){0,90}$/,
@@ -141,8 +127,8 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     },
   },
   /**
-   * `service/<site>/<labels>/<type>/<id>` holds a registration (dns-sd-registration.ts). `service/<type>/<domain>`
-   * holds the address of the publisher, in the form of earlier releases.
+   * `service/<site>/<labels>/<type>/<id>` holds a registration (dns-sd-registration.ts). Release 0.9.0 demands
+   * that `service/<type>/<domain>` with an address is accepted too: it passes such records on, and would be banned.
    */
   service: {
     keyPattern: new RegExp(

@@ -181,7 +181,7 @@ test('a flood from many identities in all key spaces displaces no proved record'
     ...Array.from({ length: 40 }, (_, i) => record(`holder/a${i + 10}`, (i % 5) + 1)),
   ]
   for (const item of kept) assert.equal(partition.put(item, now), 'stored')
-  const flood: SpaceName[] = ['holder', 'offer', 'peer', 'service', 'trust', 'client']
+  const flood: SpaceName[] = ['holder', 'offer', 'peer', 'service', 'trust']
   for (let i = 0; i < 3000; i++)
     partition.put(record(`${flood[i % flood.length]!}/z${i}`, 1000 + i, { text: 'x'.repeat(i % 60) }), now)
   assert.ok(partition.usage().bytes > 0.95 * partition.usage().bytesMax, 'the store is full')

@@ -7,13 +7,7 @@ import { nameKey, spaces } from './key-spaces.ts'
 import { MisbehaviourScores } from './misbehaviour-scores.ts'
 import { type SignedRecord, signRecord } from './record.ts'
 import { acceptRecords, type ProofResult, RecordValidator } from './validate-record.ts'
-import {
-  encodeAddress,
-  encodeCertificate,
-  encodeClient,
-  encodeProvider,
-  encodeReport,
-} from './value-formats.ts'
+import { encodeAddress, encodeCertificate, encodeProvider, encodeReport } from './value-formats.ts'
 
 const now = 1_000_000
 const dayMs = 86_400_000
@@ -21,8 +15,7 @@ const here = testKey(1)
 const there = testKey(2)
 const address = encodeAddress({ host: '10.0.0.1', port: 4000 })
 const ownerRecords = encodeProvider({ provider: here.id, isComplete: true })
-const client = encodeClient({ prefix: '0000101011', rttMs: 5, coordinate: Uint8Array.of(7) })
-const report = encodeReport({ verified: 100, unanswered: 2, wrong: 1, closedPorts: 0 })
+const report = encodeReport({ verified: 100, unanswered: 2, wrong: 1 })
 const text = (value: string): Uint8Array => Buffer.from(value)
 
 function createSigned(key: string, value: Uint8Array, ttlMs = 1000, by = here): SignedRecord {
@@ -66,9 +59,6 @@ const rows: [what: string, record: SignedRecord, outcome: string][] = [
     createSigned('certificate/example', encodeCertificate('')),
     'malformed',
   ],
-  ['a client map entry in its prefix', createSigned('client/4/00001010', client), '0'],
-  ['a client map entry outside its prefix', createSigned('client/4/00001011', client), 'out-of-prefix'],
-  ['an entry wider than its prefix', createSigned('client/4/00001010111', client), 'out-of-prefix'],
   ['a name with its proof', createSigned('name/inxt/mysite', text('proof 12')), '12'],
   ['a name below a domain', createSigned(nameKey('cdn.example.org', 'mysite'), text('proof 12')), '12'],
   ['a name below 90 labels', createSigned(nameKey(`${'a.'.repeat(89)}org`, 'b'), text('proof 12')), '12'],

@@ -8,33 +8,22 @@ import {
   coordinateBytesMax,
   decodeAddress,
   decodeCertificate,
-  decodeClient,
   decodePeer,
   decodeProvider,
   decodeReport,
   encodeAddress,
   encodeCertificate,
-  encodeClient,
   encodePeer,
   encodeProvider,
   encodeReport,
 } from './value-formats.ts'
 
 const plain = { noNullPrototype: true } as const
-const bit = fc.constantFrom('0', '1')
 const provider = fc.record(
   {
     provider: fc.uint8Array({ minLength: 32, maxLength: 32 }).map(peerIdOf),
     isComplete: fc.boolean(),
     coordinate: fc.uint8Array({ maxLength: coordinateBytesMax }),
-  },
-  plain,
-)
-const client = fc.record(
-  {
-    prefix: fc.string({ unit: bit, maxLength: 128 }),
-    rttMs: fc.integer({ min: 1, max: 0xffff }).map(tenths => tenths / 10),
-    coordinate: fc.uint8Array({ minLength: 1, maxLength: coordinateBytesMax }),
   },
   plain,
 )
@@ -57,14 +46,13 @@ const audit = fc.record(
   plain,
 )
 const report = fc.record(
-  { verified: level, unanswered: level, wrong: fc.nat(3), closedPorts: fc.nat(7), audit },
-  { ...plain, requiredKeys: ['verified', 'unanswered', 'wrong', 'closedPorts'] },
+  { verified: level, unanswered: level, wrong: fc.nat(3), audit },
+  { ...plain, requiredKeys: ['verified', 'unanswered', 'wrong'] },
 )
 
 // biome-ignore lint/suspicious/noExplicitAny: each row has a type of its own
 const codecs: [string, fc.Arbitrary<any>, (value: any) => Uint8Array, (bytes: Uint8Array) => unknown][] = [
   ['provider', provider, encodeProvider, decodeProvider],
-  ['client', client, encodeClient, decodeClient],
   ['address', address, encodeAddress, decodeAddress],
   ['peer', peerValue, encodePeer, decodePeer],
   ['certificate', certificate, encodeCertificate, decodeCertificate],
@@ -91,8 +79,9 @@ for (const [what, values, encode, decode] of codecs) {
         ),
         pair => {
           const input = Uint8Array.of(pair[0], ...pair[1])
+          const withoutUnused = input.map((byte, i) => (what === 'report' && i === 2 ? byte & ~7 : byte))
           try {
-            assert.deepEqual(Buffer.from(encode(decode(input))), Buffer.from(input))
+            assert.deepEqual(Buffer.from(encode(decode(input))), Buffer.from(withoutUnused))
           } catch (error) {
             if (!isFault(error, 'bytes/malformed')) throw error
           }

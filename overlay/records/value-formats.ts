@@ -1,16 +1,14 @@
 // The typed values of records and their binary formats, one codec per key space.
 //
 //   holder    version = 1 (1) | flags (1): 1 = complete | public key of the provider (32) | its coordinate (0 to 64)
-//   client    version = 1 (1) | length of the prefix in bits (1) | the prefix, padded with zeros
-//             | round trip, tenths of a ms (2) | coordinate of the observer (1 to 64)
 //   peer, service   version = 1 (1) | IPv4 address (4) | port (2); peer also the country, if stated (2, ASCII)
 //   trust     version = 1 (1) | 3 bits: 0 | verified answers (4 bits) | requests without answer (4 bits)
-//             | wrong answers (2 bits) | closed ports (3 bits)
+//             | wrong answers (2 bits) | unused (3 bits)
 //             | during an audit: 1 commitment, 2 wrong, 3 right (1) | hash or nonce (12)
 //   certificate   version = 1 (1) | key authorization of RFC 8555 §8.1 (ASCII), empty once the certificate exists
 //
-// Each value has exactly one encoding, so equal values have equal bytes. Registry proofs and offers are not
-// decoded here: the registry and the matching of offers define them.
+// Apart from unused bits, each value has exactly one encoding, so equal values have equal bytes. Registry proofs and
+// offers are not decoded here: the registry and the matching of offers define them.
 
 import { concatBytes, fromUtf8, utf8 } from '../../base/bytes.ts'
 import { assert, Fault } from '../../base/fault.ts'
@@ -25,14 +23,6 @@ export type ProviderValue = {
   /** `coordinates/` encodes it. It is empty or absent before the provider has a position. */
   readonly coordinate?: Uint8Array
 }
-export type ClientValue = {
-  /** Address prefix as a bit string: at most 32 bits for IPv4 and 128 for IPv6. */
-  readonly prefix: string
-  /** Shortest round trip that the publisher measured to these clients; 0.1 to 6553.5 in steps of 0.1. */
-  readonly rttMs: number
-  /** `coordinates/` encodes the publisher's coordinate. */
-  readonly coordinate: Uint8Array
-}
 
 export type PeerReport = {
   /** Number of answers whose data was verified. */
@@ -40,8 +30,6 @@ export type PeerReport = {
   readonly unanswered: number
   /** Number of answers with wrong data, capped at 3. */
   readonly wrong: number
-  /** Three bits that edges of release 0.6.0 still set. They have no effect here. */
-  readonly closedPorts: number
   /** Committed first and revealed later (`reputation/audit-rounds.ts`). */
   readonly audit?: AuditResult | undefined
 }
@@ -57,11 +45,9 @@ export type AuditResult = {
 
 export const coordinateBytesMax = 64
 const addressBytes = 7
-const _clientRttMsMax = 6553.5
 
 const version = 1
 const complete = 1
-const prefixBitsMax = 128
 /** `token.thumbprint`, both base64url; the thumbprint is a SHA-256. */
 const keyAuthorizationPattern = /^([\w-]{1,128}\.[\w-]{43})?$/
 
@@ -89,30 +75,6 @@ export function decodeProvider(bytes: Uint8Array): Required<ProviderValue> {
   expect(bytes, bytes.length >= end && bytes.length <= end + coordinateBytesMax && bytes[1]! <= complete)
   const holder = peerIdOf(bytes.subarray(2, end))
   return { provider: holder, isComplete: bytes[1] === complete, coordinate: bytes.slice(end) }
-}
-
-export function encodeClient({ prefix, rttMs, coordinate }: ClientValue): Uint8Array {
-  assert(prefix.length <= prefixBitsMax && /^[01]*$/.test(prefix), 'the prefix has at most 128 bits')
-  assert(
-    coordinate.length > 0 && coordinate.length <= coordinateBytesMax,
-    'the coordinate has at most 64 bytes',
-  )
-  const tenths = Math.round(10 * rttMs)
-  assert(tenths > 0 && tenths <= 0xffff, 'the round trip is 0.1 to 6553.5 ms')
-  const bits = prefix.match(/.{1,8}/g) ?? []
-  const bytes = bits.map(group => Number.parseInt(group.padEnd(8, '0'), 2))
-  return concatBytes([Uint8Array.of(version, prefix.length, ...bytes, tenths >> 8, tenths & 255), coordinate])
-}
-
-export function decodeClient(bytes: Uint8Array): ClientValue {
-  const length = bytes[1] ?? 0
-  const end = 2 + Math.ceil(length / 8)
-  const rest = bytes.length - end - 2
-  expect(bytes, length <= prefixBitsMax && rest > 0 && rest <= coordinateBytesMax)
-  const bits = [...bytes.subarray(2, end)].map(byte => byte.toString(2).padStart(8, '0')).join('')
-  const tenths = (bytes[end]! << 8) | bytes[end + 1]!
-  expect(bytes, !bits.slice(length).includes('1') && tenths > 0)
-  return { prefix: bits.slice(0, length), rttMs: tenths / 10, coordinate: bytes.slice(end + 2) }
 }
 
 export function encodeAddress({ host, port }: Address): Uint8Array {
@@ -146,10 +108,9 @@ export function decodePeer(bytes: Uint8Array): PeerValue {
  * Encodes what the publisher experienced with another peer. Amounts are powers of two minus 1, so they rarely change.
  */
 export function encodeReport(report: PeerReport): Uint8Array {
-  const { verified, unanswered, wrong, closedPorts, audit } = report
-  assert(closedPorts >= 0 && closedPorts < 8, 'there are three ports')
+  const { verified, unanswered, wrong, audit } = report
   assert(audit === undefined || audit.bytes.length === auditBytes, 'a hash or nonce has 12 bytes')
-  const bits = (levelOf(verified) << 9) | (levelOf(unanswered) << 5) | (Math.min(3, wrong) << 3) | closedPorts
+  const bits = (levelOf(verified) << 9) | (levelOf(unanswered) << 5) | (Math.min(3, wrong) << 3)
   const result = audit === undefined ? [] : [1 + auditKinds.indexOf(audit.kind), ...audit.bytes]
   return Uint8Array.of(version, bits >> 8, bits & 255, ...result)
 }
@@ -163,7 +124,6 @@ export function decodeReport(bytes: Uint8Array): PeerReport {
     verified: 2 ** (bits >> 9) - 1,
     unanswered: 2 ** ((bits >> 5) & 15) - 1,
     wrong: (bits >> 3) & 3,
-    closedPorts: bits & 7,
     ...(kind !== undefined && { audit: { kind, bytes: bytes.slice(4) } }),
   }
 }

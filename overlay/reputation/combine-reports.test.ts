@@ -6,7 +6,7 @@ import { LocalEvidence } from './own-experience.ts'
 
 const edges = Array.from({ length: 20 }, (_, i) => `peer-${i}` as PeerId)
 const [self, accused] = edges as [PeerId, PeerId]
-const good = { verified: 127, unanswered: 0, wrong: 0, closedPorts: 0 }
+const good = { verified: 127, unanswered: 0, wrong: 0 }
 
 /** Every edge had good experience with all others, except for these reports. */
 function reportsWith(changes: readonly (Partial<Report> & Pick<Report, 'publisher' | 'about'>)[]): Report[] {

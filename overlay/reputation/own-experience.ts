@@ -50,7 +50,7 @@ export class LocalEvidence {
   }
 
   /** Returns what this edge publishes about the peer. */
-  reportOf(peer: PeerId, now: number): Omit<PeerReport, 'closedPorts'> {
+  reportOf(peer: PeerId, now: number): PeerReport {
     const entry = this.#peers.peek(peer)
     const amount = (kind: EvidenceKind): number => (entry ? amountOf(entry, kind, now) : 0)
     const wrong = this.hasSentWrongData(peer, now) ? Math.ceil(amount('wrong-data')) : 0

@@ -6,6 +6,8 @@ import { type ChainPeer, compareTerms, type Term, type TermEnd } from './blocks.
 export interface Obstacle {
   readonly what: string
   readonly hint: string
+  /** The edge has restarted, and has yet to hear from another witness. */
+  readonly awaitsWitness?: boolean | undefined
 }
 
 export interface OtherChain {

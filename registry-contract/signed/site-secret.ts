@@ -5,7 +5,6 @@
 
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
@@ -34,16 +33,6 @@ export type SiteSecret = Readonly<v.InferOutput<typeof siteSecret>>
 export function secretText(name: string, { key, value, at, network }: Omit<SiteSecret, 'signature'>): string {
   const hash = value === null ? 'removed' : createHash('sha256').update(value).digest('hex')
   return textToSign('INXT secret', { name, secret: key, value: hash, at: new Date(at), network })
-}
-
-/** Returns an edge's reason for refusing a secret when it has a newer one. */
-export const changedLater = ({ key, at }: SiteSecret): string =>
-  `${key} ${protocolPhrases.changedLater} ${new Date(at).toISOString()}`
-
-/** Returns the time that such a refusal names. */
-export function laterTimeIn(refusal: string): number | undefined {
-  const at = Date.parse(new RegExp(` ${protocolPhrases.changedLater} (\\S+Z)`).exec(refusal)?.[1] ?? '')
-  return Number.isNaN(at) ? undefined : at
 }
 
 /** Returns undefined for anything but a secret. It does not check the signature. */

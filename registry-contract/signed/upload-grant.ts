@@ -2,7 +2,6 @@
 // wallets). Without it, an edge would store files for anybody; a registered name costs money, which limits abuse. The
 // signed text is written for the people who see it in a wallet. See docs/decisions/0006.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Title, textToSign } from '../../base/signed-texts.ts'
 import { isLabel } from '../names/label.ts'
@@ -151,15 +150,12 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   if (typeof signature !== 'string' || !signaturePattern.test(signature))
     return refuse('has no valid signature')
   if (!Number.isInteger(untilAt)) return refuse('has no expiry')
-  if (untilAt! <= now)
-    return refuse(`has expired: is one of the two ${protocolPhrases.wrongClock}?`, clockHint)
+  // Release 0.9.0 demands the words "clocks wrong".
+  if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?', clockHint)
   if (untilAt! > now + grantLifeMsMax * 2)
-    return refuse(
-      `expires too far in the future: is one of the two ${protocolPhrases.wrongClock}?`,
-      clockHint,
-    )
+    return refuse('expires too far in the future: is one of the two clocks wrong?', clockHint)
   const terms = { name, root, untilAt: untilAt!, signature }
-  // No earlier release made such grants, so none may be repeated by whoever sees it.
+  // Whoever sees such a grant must not be able to repeat it.
   const needsHolder = isForAll || [valuesRoot, signInTestRoot, liftBansRoot].includes(root)
   if (holder === undefined) return needsHolder ? refuse('has no holder') : terms
   if (!isLine(holder?.network) || !isLine(holder.key)) return refuse('has no valid holder')

@@ -1,6 +1,7 @@
 // The format of a signed change to the zone of a domain. docs/internals/zones.md explains how changes combine.
 //
-// A change travels as the JSON text that was signed, so no canonical form is needed.
+// A change travels as the JSON text that was signed, so no canonical form is needed. Nobody can rewrite a signed
+// change, so every form that a release has written is still read.
 
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
@@ -22,7 +23,7 @@ const address = v.pipe(v.string(), v.check(isIpAddress))
 /** RFC 2181 §8 gives a TTL 31 bits. */
 const ttlS = v.pipe(wholeNumber, v.maxValue(2 ** 31 - 1))
 
-/** The health checks that release 0.5.0 knows. It refuses a whole change for any other `check`. */
+/** Release 0.9.0 demands this form of `check`, and refuses a whole change for any other. */
 export const earlierCheckPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
 
 const signedEntry = v.object({
@@ -31,12 +32,12 @@ const signedEntry = v.object({
   data: v.string(),
   weight: v.optional(v.pipe(wholeNumber, v.maxValue(65_535))),
   check: v.optional(v.pipe(v.string(), v.regex(earlierCheckPattern))),
-  /** Replaces `check`, which then has the nearest form that earlier releases can read. */
+  /** Replaces `check`, which then has the nearest form that its pattern allows. */
   fullCheck: v.optional(v.pipe(text(checkLengthMax), v.regex(/^[ -~]+$/))),
   isBackup: v.optional(v.literal(true)),
   /** Address of an edge near the server. */
   near: v.optional(address),
-  /** Limits an ALIAS to the IPv4 or IPv6 addresses of its target (feature `single-family-aliases`). */
+  /** Limits an ALIAS to the IPv4 or IPv6 addresses of its target. */
   family: v.optional(v.picklist([4, 6])),
 })
 
@@ -89,11 +90,11 @@ const signing = v.object({
   signatures: listUpTo(text(2048), 8),
   /** Keys that edges sign with. The id is the DNSKEY record. */
   secrets: listUpTo(v.object({ id: text(1024), boxes }), 4),
-  /** The keys that the team keeps. Release 0.6.0 stores and ignores them. */
+  /** The keys that the team keeps. */
   team: v.optional(keptKeys),
   /** Whether the owner has asked for DNSSEC. If not, the zone has CDS records only while the parent has a DS record. */
   isRequested: v.optional(v.boolean()),
-  /** What the parent should publish. Absent in release 0.5.0. */
+  /** What the parent should publish. Absent in changes that release 0.5.0 signed. */
   forParent: v.optional(
     v.object({
       /** The data of the CDS and CDNSKEY records. */
@@ -101,7 +102,7 @@ const signing = v.object({
       keys: listUpTo(text(1024), 16),
       /** RRSIG records of the key-signing keys over both sets. Without any, the zone publishes neither. */
       signatures: listUpTo(text(2048), 16),
-      /** Replaces `signatures` where edges of release 0.6.0 would publish the sets unasked. */
+      /** Replaces `signatures` while neither the owner has asked for DNSSEC nor the parent has a DS record. */
       heldSignatures: v.optional(listUpTo(text(2048), 16)),
       /** From this time on, no cache has answers from before the zone was signed. */
       fromS: wholeNumber,
@@ -146,7 +147,7 @@ const body = v.object({
   by: v.union([v.literal('owner'), digest]),
   /** A key with a certificate needs no grant. */
   certificate,
-  /** The edge or client at which the key made the change. Absent in release 0.3.0. */
+  /** The edge or client at which the key made the change. Absent in changes that release 0.3.0 signed. */
   via: v.optional(text(16)),
   note: text(200),
   undoes: v.optional(digest),
@@ -157,8 +158,8 @@ const body = v.object({
   writes: v.array(write),
   ...settings,
   /**
-   * Replaces the list `edges` of the same change, mostly by keys (base/edge-list.ts). Release 0.7.0 ignores it, so
-   * `edges` has the addresses that these edges had then.
+   * Replaces the list `edges` of the same change, mostly by keys (base/edge-list.ts). `edges` has the addresses that
+   * these edges had then.
    */
   admitted: v.optional(listUpTo(text(66), 256)),
   /** With `signing: null`, the keys of the team. A forgotten DS record may still need them. */
@@ -215,7 +216,7 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
     writes.push(packed(parse(write, one, 'bytes/malformed', 'a write of the change')))
   }
   const change = { ...content, writes, id: idOfSigned(signed), signed }
-  // Up to release 0.6.0, only the note shows that an import has signed the zone by default.
+  // In changes that releases up to 0.6.0 signed, only the note shows that an import has signed the zone by default.
   return change.signing && change.note.startsWith('import')
     ? { ...change, signing: { isRequested: false, ...change.signing } }
     : change
@@ -256,7 +257,7 @@ export function inOrder(a: Change, b: Change): number {
   return a.sequence - b.sequence || (a.id < b.id ? -1 : Number(a.id > b.id))
 }
 
-/** Series for changes by the owner and by release 0.3.0. Only a complete change supersedes it. */
+/** Series for changes by the owner, and those without `via`. Only a complete change supersedes it. */
 export const commonSeries = ''
 
 /** A series has the changes that one key made at one place. */

@@ -29,7 +29,8 @@ export function keyRecords({ apex, settings }: LogContent, lacksDs?: boolean): R
     if (signatures.length === 0) return all
     return [...all, ...records('CDS', ds), ...records('CDNSKEY', keys), ...records('RRSIG', signatures)]
   }
-  // Release 0.5.0 signed no such sets. Only for a first DS record may another key sign them (RFC 7344 §4.1).
+  // A change that release 0.5.0 signed has no such sets, and cannot be rewritten.
+  // Only for a first DS record may another key sign them (RFC 7344 §4.1).
   const entryKeys = entryKeysOf(apex, keys)
   if (!lacksDs || otherKeys.length > 0 || entryKeys.length !== 1) return all
   return [...all, ...records('CDS', dsTexts(apex, entryKeys)), ...records('CDNSKEY', entryKeys)]

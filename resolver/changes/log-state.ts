@@ -1,7 +1,7 @@
 // What follows from the changes of a log. A new state shares all that its changes do not touch with the one before.
 //
 // A log forgets changes that neither the zone nor the recent history needs. All edges must forget the same changes,
-// because they compare the digests of their logs. Those of release 0.3.0 do so until the first compaction.
+// because they compare the digests of their logs.
 
 import { SortedMap } from '../../base/sorted-map.ts'
 import type { Work } from '../../base/work-in-steps.ts'

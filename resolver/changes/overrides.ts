@@ -1,7 +1,7 @@
 // What an owner or a tool has changed about the records that edges generate at a name.
 //
 // Overrides are entries of the name's NSEC set, such as `removed. HTTPS`. So they are merged, compacted and undone like
-// records. Release 0.5.0 stores such a set, and neither serves nor lists it (decision 94).
+// records. See decision 94.
 
 import type { Entry } from './change.ts'
 import type { RecordSet } from './record-sets.ts'

@@ -5,7 +5,7 @@ import type { SignedChange } from './signed-change.ts'
 
 interface Page {
   readonly changes?: readonly SignedChange[] | undefined
-  /** Absent on the last page, and on the single page of release 0.3.0. */
+  /** Absent on the last page. */
   readonly next?: number | undefined
 }
 

@@ -1,5 +1,5 @@
 // The TXT records in which a zone file names its admitted edges by their keys. A signature covers fixed addresses, so
-// without them the zone would admit whoever gets such an address later. Release 0.7.0 serves and ignores them.
+// without them the zone would admit whoever gets such an address later.
 //
 //   _inxt-edges  TXT "KEY ADDRESS"          the edge, and the address that is signed for it
 //                TXT "KEY ADDRESS LISTED"   also the address by which the owner's file of edges names it

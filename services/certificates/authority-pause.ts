@@ -1,26 +1,30 @@
-// A time before which an authority wants no order for a host. Its text is also how one edge tells another.
+// A time before which an authority wants no order for a host.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
+import type { Infer } from '../../base/schema.ts'
+import { printableText } from '../../base/text/printable-text.ts'
 
-export interface Pause {
+const pause = v.object({
   /** Directory URL. */
-  readonly authority: string
+  authority: v.string(),
   /** Unix time in ms. */
-  readonly endsAt: number
-  readonly reason: string
-}
-
-const pausePattern = new RegExp(`(\\S+) ${protocolPhrases.authorityPause} (\\S+Z): (.*)`)
+  endsAt: v.number(),
+  reason: v.pipe(
+    v.string(),
+    v.transform(text => printableText(text.slice(0, 500))),
+  ),
+})
+export type Pause = Infer<typeof pause>
 
 export function pauseFault({ authority, endsAt, reason }: Pause): Fault {
-  const end = new Date(endsAt).toISOString()
-  return new Fault('certificate/refused', `${authority} ${protocolPhrases.authorityPause} ${end}: ${reason}`)
+  // Release 0.9.0 demands this text.
+  const what = `${authority} asked for a pause until ${new Date(endsAt).toISOString()}: ${reason}`
+  return new Fault('certificate/refused', what)
 }
 
-/** Finds the text of `pauseFault` in an error message. */
-export function parsePause(message: string): Pause | undefined {
-  const [, authority, end, reason] = pausePattern.exec(message) ?? []
-  const endsAt = Date.parse(end ?? '')
-  return Number.isNaN(endsAt) ? undefined : { authority: authority!, endsAt, reason: reason! }
+/** Returns the pause with which another edge explains its refusal. */
+export function pauseIn({ details }: Fault): Pause | undefined {
+  const { success, output } = v.safeParse(pause, details?.['pause'])
+  return success ? output : undefined
 }

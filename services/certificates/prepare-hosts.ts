@@ -96,7 +96,7 @@ export class HostPreparation {
       edges.map(edge =>
         ask(edge, []).catch(error => {
           if (error instanceof UnknownServiceFault)
-            obstacle = `the edge ${edge.address} runs an earlier release, or has no ACME authority`
+            obstacle = `the edge ${edge.address} is starting, or has no ACME authority`
           else withoutFault(error)
         }),
       ),

@@ -4,12 +4,7 @@ import { Wallet } from 'ethers/wallet'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
-import {
-  laterTimeIn,
-  parseSecret,
-  type SiteSecret,
-  secretText,
-} from '../../registry-contract/signed/site-secret.ts'
+import { parseSecret, type SiteSecret, secretText } from '../../registry-contract/signed/site-secret.ts'
 import { answerFrom, type Question } from '../key-value/edge-messages.ts'
 import { openSqliteStore } from '../key-value/io/sqlite-store.ts'
 import { mayHandOver } from '../key-value/key-value.ts'
@@ -230,8 +225,8 @@ test('a secret from a time with wrong clocks can be replaced and removed, and no
   state.now -= aheadMs
   for (const value of ['present', null]) {
     const early = signed(value, state.now)
-    const refusal = await first.set('mysite', early).catch(error => error.message)
-    const later = signed(value, timeAfter([laterTimeIn(refusal)!], state.now))
+    const refusal = await first.set('mysite', early).catch(error => error)
+    const later = signed(value, timeAfter([refusal.details.changedAt], state.now))
     await first.set('mysite', later)
     for (const one of [...sent, early]) await assert.rejects(second.set('mysite', one), /changed later/)
     sent.push(later)

@@ -10,12 +10,11 @@ import { boundedCache } from '../../base/cache-bound.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { within } from '../../base/concurrency/within.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, type FaultDetails, isFault, withoutFault } from '../../base/fault.ts'
 import { DamageFault } from '../../base/io/damaged-files.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import { keyIdOf } from '../../content/private-files.ts'
 import {
-  changedLater,
   parseSecret,
   previewMark,
   type SiteSecret,
@@ -395,7 +394,7 @@ export function createSiteSecrets(
         const before = merge(decodeSecrets(current?.value), known, one => isSigned(label, one))
         const last = before.find(({ key }) => key === secret.key)
         if (last !== undefined && last.at >= secret.at && isSigned(label, last)) {
-          if (last.signature !== secret.signature) throw refused(changedLater(last))
+          if (last.signature !== secret.signature) throw changedLater(last)
         } else if (secret.at > Math.max(now() + aheadMsMax, (last?.at ?? 0) + 1))
           throw refused('its date is in the future: is one of the clocks wrong?')
         const all = merge(before, [secret], one => isSigned(label, one))
@@ -440,6 +439,11 @@ function valuesOf(secrets: readonly SiteSecret[]): SecretValues {
   }
 }
 
-function refused(why: string): Fault {
-  return new Fault('secret/refused', `the secret was not stored: ${why}`)
+function refused(why: string, details?: FaultDetails): Fault {
+  return new Fault('secret/refused', `the secret was not stored: ${why}`, { details })
+}
+
+function changedLater({ key, at }: SiteSecret): Fault {
+  // Release 0.9.0 demands this text.
+  return refused(`${key} was changed later, at ${new Date(at).toISOString()}`, { changedAt: at })
 }

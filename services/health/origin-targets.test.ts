@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { allocateSharedCache, SharedCache } from '../../base/io/threads/byte-cache.ts'
@@ -35,7 +34,7 @@ function setUp(
     hosts: () => ['shop.test', 'www.shop.test', 'shop.inxt'],
     notesOf: () => notes,
     servers: {
-      refuses: url => (url.endsWith(':25') ? protocolPhrases.forbiddenPort : undefined),
+      refuses: url => (url.endsWith(':25') ? 'its port is not allowed: see origin.ports' : undefined),
       open: name => ({
         name,
         async close() {},

@@ -9,7 +9,6 @@ import {
   checkOrigin,
   defaultOriginCheck,
   type OriginCheck,
-  resultOfRefusal,
   visitFields,
 } from '../../edge/proxy/check-origin.ts'
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
@@ -132,7 +131,7 @@ async function probeOrigin({ url, settings, check }: CheckedServer, site: Checke
     open: (...given) => stack.adopt(servers.open(...given), client => client.close()),
   }
   const refusal = servers.refuses(url)
-  if (refusal !== undefined) return resultOfRefusal(refusal)
+  if (refusal !== undefined) return notChecked(refusal)
   const open = (address: string): Origin =>
     settings ? openServer(address, settings, label, sources) : sources.open(address, label)
   const passesHost = settings ? settings.host === 'visitor' : tunnelIn(url) !== undefined

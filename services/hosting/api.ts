@@ -21,7 +21,7 @@ const terms = about(
       ),
     }),
   ),
-  'What the machine grants to applications.',
+  'What the machine grants to applications. Absent if it runs none.',
 )
 
 const machine = v.object({
@@ -102,6 +102,7 @@ const instance = v.object({
     'The CID of the version that runs. It is empty unless all its services have started.',
   ),
   why: about(v.string(), 'Why a version or a service does not run.'),
+  lacksMajority: about(v.optional(v.boolean()), 'Too few of the machines that keep the volumes answer.'),
   engine: about(v.optional(engine), '`kubernetes`: the machine is a cluster.'),
   terms,
   failedRoot: about(v.optional(v.string()), 'The programs of this published version did not start.'),

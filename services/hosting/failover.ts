@@ -1,10 +1,13 @@
 // Says whether another machine would go on with an application if the one that runs it died now.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { ApplicationResponse } from './api.ts'
 import { type Application, volumesOf } from './application.ts'
+import { runsNoApplications } from './placement.ts'
 
-type Machine = Pick<ApplicationResponse['machines'][number], 'peer' | 'state' | 'why' | 'keepers'>
+type Machine = Pick<
+  ApplicationResponse['machines'][number],
+  'peer' | 'state' | 'root' | 'why' | 'terms' | 'keepers'
+>
 
 /** Two of three machines are a majority for the lease (volume-replica.ts). */
 const keepersMin = 3
@@ -30,8 +33,7 @@ function obstacleOf(
   const { keepers } = machines.find(one => one.keepers !== undefined) ?? {}
   if (keepers === undefined) return 'no machine reports where its volumes are'
   const alive = machines.filter(
-    ({ peer, state, why }) =>
-      keepers.includes(peer) && state !== 'silent' && !why.startsWith(protocolPhrases.noHosting),
+    one => keepers.includes(one.peer) && one.state !== 'silent' && !runsNoApplications(one),
   )
   if (alive.length < keepersMin)
     return `a failover needs ${keepersMin} machines with its volumes, and it has ${alive.length}`

@@ -1,6 +1,5 @@
 // What this machine knows about one application, and the state that it tells others.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { AppResponse, ServiceOrder } from './api.ts'
 import type { Autoscaling } from './autoscaling.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
@@ -8,9 +7,9 @@ import type { VolumeReplica } from './volume-replica.ts'
 
 export const unpaid = 'its owner has no funds'
 export const noRoom = 'the machine has no room for it'
-const noCopy =
-  `${protocolPhrases.noVolumeQuorum}, and this one has no copy; ` +
-  'to begin without them, deploy with --drop-silent-machines'
+/** Release 0.9.0 demands this text. */
+const noMajority = 'too few of the machines that keep its volumes answer'
+const noCopy = `${noMajority}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
 /** Delay after a failed start. */
 export const retryMs = 30_000
 /** A machine that does not run an application checks this often whether it has to. */
@@ -86,7 +85,7 @@ export class Hosted {
     if (replica?.mayRun || replica?.awaitsHolder || now < this.undecidedUntil)
       return { state: 'starting', root, why }
     if (replica?.lacksMajority)
-      return { state: 'refused', root, why: replica.head ? protocolPhrases.noVolumeQuorum : noCopy }
+      return { state: 'refused', root, why: replica.head ? noMajority : noCopy, lacksMajority: true }
     // The next machines then do not wait for this one.
     if (root === '') return { state: 'refused', root, why: 'the machine cannot read what is published' }
     return { state: 'none', root, why: this.lacksRoom ? noRoom : '' }

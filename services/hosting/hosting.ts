@@ -4,7 +4,6 @@
 //                                              └─► another edge ─► its container
 
 import { resolve } from 'node:path'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
@@ -36,6 +35,8 @@ import { startMeasuring } from './measure-machines.ts'
 import { openServiceOrders, type ServiceOrders } from './owner-orders.ts'
 import { openStandbyMachines } from './standby-machines.ts'
 
+/** Release 0.9.0 demands this text. */
+const noHosting = 'this machine runs no applications'
 const engineRetryMs = 60_000
 const obstacleCheckMs = 1000
 
@@ -54,7 +55,7 @@ export async function openHosting(
   const { find, invite } = await openStandbyMachines(host, findPublished)
   const orders = await openServiceOrders(host, find)
   let runner: Runner | undefined
-  let why: string = protocolPhrases.noHosting
+  let why: string = noHosting
   const terms = grantedTerms(host)
   const answer = (name: string): AppResponse =>
     runner === undefined ? { state: 'refused', root: '', why } : { ...runner.answer(name), terms }
@@ -80,7 +81,7 @@ export async function openHosting(
     if (engine !== undefined || host.clock.now() < retryAt) return
     const obstacle = obstacleOf(host, orders)
     if (obstacle !== undefined) {
-      why = `${protocolPhrases.noHosting}: ${obstacle}`
+      why = `${noHosting}: ${obstacle}`
       return
     }
     retryAt = host.clock.now() + engineRetryMs
@@ -90,9 +91,9 @@ export async function openHosting(
     } catch (error) {
       if (!isFault(error)) throw error
       const before = why
-      why = `${protocolPhrases.noHosting}: ${lastWords(error.message)}`
+      why = `${noHosting}: ${lastWords(error.message)}`
       if (why === before) return
-      log.warn({ what: error.message, hint: error.hint }, protocolPhrases.noHosting)
+      log.warn({ what: error.message, hint: error.hint }, noHosting)
       withdrawOffer(peers, folder).catch(err =>
         log.warn({ err }, 'the offer of this machine could not be withdrawn'),
       )

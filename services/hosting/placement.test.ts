@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { type InstanceState, isChosen, misfit, refuses } from './placement.ts'
 
 const machines = ['a', 'b', 'c', 'd']
@@ -98,9 +97,10 @@ test('a machine that declares more than others measured does not fit', () => {
 })
 
 test('a machine without an engine refuses every version, and one that cannot read yet none', () => {
-  const refusesWith = (root: string, why: string): boolean => refuses({ state: 'refused', root, why }, 'new')
-  assert.ok(refusesWith('new', 'the machine has no room for it'))
-  assert.ok(refusesWith('', `${protocolPhrases.noHosting}: podman is not installed`))
-  assert.ok(!refusesWith('old', 'the machine has no room for it'))
-  assert.ok(!refusesWith('', 'the machine cannot read what is published'))
+  const terms = { allowsUnlimited: false, memoryBytes: 1, outgoing: 'none' } as const
+  const refusesWith = (root: string): boolean => refuses({ state: 'refused', root, terms }, 'new')
+  assert.ok(refusesWith('new'))
+  assert.ok(refuses({ state: 'refused', root: '' }, 'new'))
+  assert.ok(!refusesWith('old'))
+  assert.ok(!refusesWith(''))
 })

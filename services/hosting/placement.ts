@@ -3,21 +3,21 @@
 // There is no scheduler. Everybody reads the same list of machines, and each machine asks those before it. It runs the
 // application while fewer than `count` of them do. When one vanishes, the next one thus starts by itself.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { AppResponse, MachinesResponse } from './api.ts'
 import type { Application } from './application.ts'
 
 export type InstanceState = AppResponse['state']
 export type Machine = MachinesResponse['machines'][number]
 
+type Answer = Pick<AppResponse, 'root' | 'terms'> & { readonly state: string }
+
+export function runsNoApplications({ state, root, terms }: Answer): boolean {
+  return state === 'refused' && root === '' && terms === undefined
+}
+
 /** Whether a machine has decided not to run the version `root`. */
-export function refuses(
-  answer: Pick<AppResponse, 'root' | 'why'> & { state: string },
-  root: string,
-): boolean {
-  return (
-    answer.state === 'refused' && (answer.root === root || answer.why.startsWith(protocolPhrases.noHosting))
-  )
+export function refuses(answer: Answer, root: string): boolean {
+  return (answer.state === 'refused' && answer.root === root) || runsNoApplications(answer)
 }
 
 export interface Needs {

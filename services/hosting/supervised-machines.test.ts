@@ -394,7 +394,7 @@ for (const [volumes, states, keepers, expected] of [
     ] as unknown as Application['services']
     const machines = states
       .split(' ')
-      .map((state, i) => ({ peer: `${i}`, state: state as 'none', why: '', keepers: [...keepers] }))
+      .map((state, i) => ({ peer: `${i}`, state: state as 'none', root: '', why: '', keepers: [...keepers] }))
     assert.match(failoverOf({ services }, machines).why, expected)
   })
 

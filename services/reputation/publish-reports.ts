@@ -17,7 +17,7 @@ export function createReports(records: Pick<Records, 'publish' | 'withdraw'>): R
   const published = new Map<PeerId, PeerReport>()
   return {
     async update(peer, changes) {
-      const before = published.get(peer) ?? { verified: 0, unanswered: 0, wrong: 0, closedPorts: 0 }
+      const before = published.get(peer) ?? { verified: 0, unanswered: 0, wrong: 0 }
       const report = { ...before, ...changes }
       const isNew = !published.has(peer)
       const value = encodeReport(report)

@@ -6,7 +6,7 @@ import { encodeReport } from '../../overlay/records/value-formats.ts'
 import { createReportReader, reportsMax } from './read-reports.ts'
 
 const edges = ['a', 'b', 'c'] as PeerId[]
-const wrong = encodeReport({ verified: 0, unanswered: 0, wrong: 1, closedPorts: 0 })
+const wrong = encodeReport({ verified: 0, unanswered: 0, wrong: 1 })
 
 function record(publisher: string, about: string, value: Uint8Array = wrong): SignedRecord {
   const signature = new Uint8Array(64)

@@ -103,7 +103,6 @@ export function openReputation(
     const wasExcluded = assessment.isExcluded(self)
     const own = knownPeers().map(about => ({
       ...reportOf(about, edges, now),
-      closedPorts: 0,
       publisher: self,
       about,
     }))

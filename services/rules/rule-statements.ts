@@ -3,7 +3,7 @@
 // A removal replaces its rule and stays for good, so that no backup and no repeated request brings the rule back.
 
 import { Fault } from '../../base/fault.ts'
-import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
+import { decodeRule } from '../../edge/rules/encoded-rule.ts'
 import { conditionNames, conditionTraits, ruleLimits } from '../../edge/rules/site-rule.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'

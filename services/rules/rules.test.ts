@@ -6,7 +6,6 @@ import { test } from 'node:test'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
-import { encodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ruleLimits, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
@@ -250,14 +249,20 @@ test('a form and a query apply as they are written, and as release 0.6.0 encodes
   const queries = [{ name: 'do' }]
   const rule = { ...password, form: true, when: { queries } } as const
   await send(sign('b', { rule }))
-  const change = sign('a', { rule: encodeRule(rule) })
+  const encoded = (additions: object) => {
+    const parts = Buffer.from(JSON.stringify(additions))
+      .toString('base64url')
+      .match(/.{1,100}/g)!
+    return { paths: ['/*', ...parts.map(part => `/.inxt/rule/${part}`)] }
+  }
+  const change = sign('a', { rule: { ...password, when: encoded({ form: true, queries }) } })
   await send(change)
   const packed = store.of('shop')
   assert.ok(typeof packed === 'object')
   assert.equal(packed.rules.length, 2)
   for (const { effect, when } of packed.rules)
     assert.deepEqual([effect, when.queries, when.paths], [{ ...password, form: true }, queries, undefined])
-  const many = encodeRule({ action: 'block', when: { queries: Array(20).fill(queries[0]) } })
+  const many = { action: 'block', when: encoded({ queries: Array(20).fill(queries[0]) }) }
   assert.throws(() => requireRoom('shop', Array(101).fill({ ...change, rule: many }), 0), /parameters/)
 })
 

@@ -82,7 +82,7 @@ export function simulateAudit(
       return
     board.set(edge.id, { publisher: edge.id, about: target, audit })
     records++
-    bytes += encodeReport({ verified: 0, unanswered: 0, wrong: 0, closedPorts: 0, audit }).length
+    bytes += encodeReport({ verified: 0, unanswered: 0, wrong: 0, audit }).length
   }
   const isExcludedBy = ({ rounds }: Edge): boolean => {
     if (hasCommitments) return rounds.isExcluded(target, edges)

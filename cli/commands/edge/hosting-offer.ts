@@ -1,6 +1,5 @@
 // Chooses what a server offers to applications, and asks its edge whether the offer stands.
 
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Machine } from '../../../base/io/measure-machine.ts'
@@ -9,6 +8,7 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
 import { hostingApi, type MachinesResponse } from '../../../services/hosting/api.ts'
+import { runsNoApplications } from '../../../services/hosting/placement.ts'
 
 export type Offer = MachinesResponse['machines'][number]
 
@@ -40,8 +40,8 @@ export function usualOffer({
 
 /** Returns the reason why the running edge refuses all applications, or undefined. Faults of `callEdge`. */
 export async function refusalOf(settings: Settings): Promise<string | undefined> {
-  const { why } = await callEdge(ownEndpoint(settings), hostingApi.instance, { params: { name: 'any' } })
-  return why.startsWith(protocolPhrases.noHosting) ? why : undefined
+  const answer = await callEdge(ownEndpoint(settings), hostingApi.instance, { params: { name: 'any' } })
+  return runsNoApplications(answer) ? answer.why : undefined
 }
 
 /** Returns this machine as publishers find it, or undefined. */

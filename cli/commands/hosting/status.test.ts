@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { lostMachinesHint, machineRows, summaryOf } from './status.ts'
 
 const peer = '12D3KooWS5bEcfFVPtGzbXEW9vtVJNDQB98DN8MmyM2awJ3XczDc'
@@ -9,7 +8,7 @@ const waiting = {
   ...silent,
   edge: '192.0.2.2',
   state: 'refused',
-  why: protocolPhrases.noVolumeQuorum,
+  lacksMajority: true,
 } as const
 
 test('a removed server is told apart from one that does not answer', () => {
@@ -23,7 +22,11 @@ test('dropping machines is offered only while the application waits for silent o
   const hint = lostMachinesHint('pg', { machines: [silent, waiting] })
   assert.match(hint!.join(' '), /permanently lost.*inxt app deploy FILE pg --drop-silent-machines/)
   const running = { ...silent, state: 'running' } as const
-  for (const machines of [[waiting], [silent, waiting, running], [silent, { ...waiting, why: 'no room' }]])
+  for (const machines of [
+    [waiting],
+    [silent, waiting, running],
+    [silent, { ...waiting, lacksMajority: false }],
+  ])
     assert.equal(lostMachinesHint('pg', { machines }), undefined)
 })
 

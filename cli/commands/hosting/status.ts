@@ -1,6 +1,5 @@
 // `inxt app status`: the machines of an application, its services, and their last exits.
 
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
@@ -70,12 +69,7 @@ export function machineRows({ machines }: Machines): string[][] {
 /** Returns recovery advice if the application is waiting for unreachable machines. */
 export function lostMachinesHint(name: string, { machines }: Machines): string[] | undefined {
   const has = (wanted: string): boolean => machines.some(({ state }) => state === wanted)
-  if (
-    has('running') ||
-    !has('silent') ||
-    !machines.some(({ why }) => why.startsWith(protocolPhrases.noVolumeQuorum))
-  )
-    return undefined
+  if (has('running') || !has('silent') || !machines.some(one => one.lacksMajority)) return undefined
   return [
     'It waits for the machines that do not answer. If they are permanently lost, deploy its Compose file again:',
     `  inxt app deploy FILE ${name} --drop-silent-machines`,

@@ -208,7 +208,7 @@ type SocketError = Error & { code?: string; syscall?: string; reason?: string; i
 
 export function failureOf(error: SocketError, connected: boolean): OriginFailure {
   const what = causeOf(error)
-  if (error instanceof NotPublic) return { failure: 'refused', what }
+  if (error instanceof NotPublic) return { failure: 'refused', what: `${what}: see origin.privateNetworks` }
   // Any visitor can ask for gRPC or an upgrade, so that must not count as an outage, which pauses all requests.
   if (error instanceof ProtocolMissing) return { failure: 'malformed', what }
   if (error.code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')

@@ -1,6 +1,5 @@
 // Decides which servers an edge contacts for a site: as an origin, or for a request of a function or an application.
 
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { createGuard, type Guard } from '../../../base/io/public-address.ts'
 import { originParts } from '../../proxy/origin-messages.ts'
 import { memoized } from '../../semantics/memoized.ts'
@@ -39,7 +38,8 @@ export function createOriginRules(
         if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix)
           return 'it belongs to this network'
         const number = Number(port) || (protocol === 'https:' ? 443 : 80)
-        return !hasPort(ports, number) && protocolPhrases.forbiddenPort
+        // Release 0.9.0 demands the text before the colon.
+        return !hasPort(ports, number) && 'its port is not allowed: see origin.ports'
       }),
     }
   }

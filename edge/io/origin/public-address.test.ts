@@ -156,7 +156,7 @@ test('a name that changes to a private address is rejected (DNS rebinding)', asy
   }
   assert.equal(await send(origin), 'here')
   addresses = ['127.0.0.3']
-  const refusal = 'refused: it has no public address, or that of an edge'
+  const refusal = 'refused: it has no public address, or that of an edge: see origin.privateNetworks'
   assert.equal(await send(origin), refusal)
   addresses = []
   assert.equal(await send(origin), refusal)

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
@@ -13,14 +12,13 @@ import { EdgeRpc } from './edge-rpc.ts'
 /** Serves signed answers with its name as the result. A test changes `listed` and `alter`. */
 async function startEdge(t: TestContext, name: string) {
   const { privateKey } = generateKeyPairSync('ed25519')
-  const server = createServer(async (request, response) => {
-    if (request.method !== 'POST') return void response.writeHead(404).end()
+  const server = createPinnedServer(async (request, response) => {
     const body = (await json(request)) as RpcRequest
     const [answer, edges] = [{ result: name }, edge.listed]
     const signature = signText(privateKey, 'rpc', rpcText(body, answer, edges))
     const altered = edge.alter({ jsonrpc: '2.0', id: body.id, ...answer, edges, signature })
     if (altered !== undefined) response.end(JSON.stringify(altered))
-  }).listen(0, '127.0.0.1')
+  }, privateKey).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close().closeAllConnections())
   const httpPort = (server.address() as AddressInfo).port
@@ -29,7 +27,7 @@ async function startEdge(t: TestContext, name: string) {
   return edge
 }
 
-test('an answer that was changed or repeated on its way is refused', async t => {
+test('an answer that was changed or repeated is refused', async t => {
   const [edge, other] = [await startEdge(t, 'true'), await startEdge(t, 'other')]
   const rpc = new EdgeRpc(edge.url)
   let earlier = {}

@@ -6,7 +6,6 @@
 import { type KeyObject, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
 import type { Envelope } from '../../../base/api/chain.ts'
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Log } from '../../../base/io/log.ts'
@@ -79,7 +78,7 @@ const position = {
   /** The sender keeps blocks that the receiver's chain has replaced. */
   isSplit: v.optional(v.boolean()),
   /** Why the sequencer adds no block, or a witness confirms none. */
-  obstacle: v.optional(v.object({ what: sentence, hint: sentence })),
+  obstacle: v.optional(v.object({ what: sentence, hint: sentence, awaitsWitness: v.optional(v.boolean()) })),
   place: v.optional(
     v.object({ address: v.pipe(v.string(), v.ipv4()), httpPort: v.pipe(wholeNumber, v.maxValue(65_535)) }),
   ),
@@ -260,7 +259,9 @@ export class Exchange {
     if (awaited[0]!.peerKey === sequencer)
       return { what: `${own} is comparing its chain with the sequencer`, hint: 'Try again in a few seconds.' }
     return {
-      what: `${own} has restarted, and ${protocolPhrases.awaitsWitness} ${addressList(awaited, ' or ')}`,
+      awaitsWitness: true,
+      // Release 0.9.0 demands this text.
+      what: `${own} has restarted, and confirms no change until it has heard from ${addressList(awaited, ' or ')}`,
       hint:
         `Start that edge. If it is permanently lost, run \`inxt network remove ${awaited[0]!.address}\` ` +
         `on ${this.#copy.addressOf(sequencer)}.`,

@@ -5,7 +5,6 @@
 // term (docs/decisions/0031): that of an operator, or one on which all other edges agree.
 
 import type { Envelope } from '../../../base/api/chain.ts'
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
@@ -305,8 +304,8 @@ export class Replica {
     if (exchange.splits().length > 0) return this.split()
     const [first, second] = witnesses.filter(({ peerKey }) => exchange.isReached(peerKey))
     // A witness that misses another one cannot know that the sequencer reaches both.
-    if (second !== undefined && reported?.what.includes(protocolPhrases.awaitsWitness))
-      return { ...reported, hint: blockedPath(first!.address, second).hint }
+    if (second !== undefined && reported?.awaitsWitness)
+      return { what: reported.what, hint: blockedPath(first!.address, second).hint }
     if (reported !== undefined) return reported
     if (first === undefined) return absentWitnesses(own, witnesses)
     return blockedPath(first.address, { ...this.#options.place, peerKey: this.#self })

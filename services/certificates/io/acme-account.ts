@@ -24,10 +24,10 @@ import { type RenewalProposal, requestProposal } from '../../../edge/acme/renewa
 import { createKey, keyMatches, parseCertificate } from '../../../edge/acme/x509.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import { type EncryptedFiles, openEncryptedFiles, type Seal } from '../../io/encrypted-files.ts'
+import type { Pause } from '../authority-pause.ts'
 import { AcmeOrders, type OrdersOptions } from './acme-order-journal.ts'
 import { readTrustFile } from './certificate-files.ts'
 import { ExposedKeys } from './exposed-keys.ts'
-import { waitsForDns } from './public-dns.ts'
 
 export type CertificateContext = Omit<EdgeContext, 'onReload'>
 
@@ -102,7 +102,8 @@ export class AcmeAccount {
         hasLostEdge?.(host) ||
         this.#orders!.isCauseGone(host),
       // A change of the delegation also ends a test restore.
-      waitsForDns: error => error instanceof TestRestoreFault || waitsForDns(error.message),
+      waitsForDns: error =>
+        error instanceof TestRestoreFault || (isFault(error) && error.details?.['awaitsDns'] === true),
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {
         onStored?.(certificate)
@@ -173,9 +174,13 @@ export class AcmeAccount {
     await Promise.all(refused.map(session => session.register().catch(withoutFault)))
   }
 
-  /** `reason` says why another edge has no certificate. Fault `state/unwritten`. */
-  adoptPause(host: string, reason: string): Promise<void> {
-    return this.#orders!.adoptPause(host, reason)
+  /** `refusal` says why another edge has no certificate. Fault `state/unwritten`. */
+  adoptPause(host: string, refusal: Fault): Promise<void> {
+    return this.#orders!.adoptPause(host, refusal)
+  }
+
+  pauseOf(host: string): Pause | undefined {
+    return this.#orders?.pauseOf(host)
   }
 
   /** Fault `config/unreadable`. */

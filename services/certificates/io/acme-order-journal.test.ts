@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
+import { Fault } from '../../../base/fault.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { createSession, type HttpReply } from '../../../edge/acme/acme-session.ts'
 import { createDelegationCache } from '../../../resolver/delegation/delegation-cache.ts'
@@ -10,7 +11,7 @@ import { ServerTimes } from '../../../resolver/delegation/server-response-times.
 import { createInternet, message, zone } from '../../../resolver/delegation/testing-internet.ts'
 import { challengeAlias } from '../../../resolver/zone/acme-challenges.ts'
 import { AcmeOrders } from './acme-order-journal.ts'
-import { PublicDns, waitsForDns } from './public-dns.ts'
+import { PublicDns } from './public-dns.ts'
 
 const accountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey
 const [root, provider, edge] = ['198.51.100.1', '198.51.100.2', '203.0.113.7']
@@ -103,9 +104,11 @@ for (const [status, value, pauseMs] of [
   test(`after ${status} with Retry-After: ${value}, no run and no edge orders for ${pauseMs} ms`, async t => {
     const { state, ordered, start, pass } = world(t)
     state.reply = { status, headers: { 'retry-after': value } }
-    const reason = await (await start()).fail(host, 'old')
+    const orderer = await start()
+    const reason = await orderer.fail(host, 'old')
+    const refusal = new Fault('certificate/refused', '', { details: { pause: orderer.orders.pauseOf(host) } })
     const otherDisk = new Map<string, unknown>()
-    await (await start([first], otherDisk)).orders.adoptPause(host, `edge 1234: ${reason}`)
+    await (await start([first], otherDisk)).orders.adoptPause(host, refusal)
     pass(pauseMs - 1)
     const [restarted, other] = [await start(), await start([first], otherDisk)]
     for (const { orders, fail } of [restarted, other]) {
@@ -173,7 +176,7 @@ test('no first order is made while CAA records name none of the authorities', as
 
 test('no first order is made by a method that CAA records forbid', async t => {
   const { state, ordered, start } = world(t)
-  const { fail } = await start()
+  const { orders, fail } = await start()
   const allow = (methods: string) =>
     `test CAA 0 issue "ca.test; accounturi=https://ca.test/1; validationmethods=${methods}"`
   state.parentRecords = allow('dns-01')
@@ -183,9 +186,11 @@ test('no first order is made by a method that CAA records forbid', async t => {
     providerRecords: aliasTo(host),
     parentRecords: allow('http-01'),
   })
-  const reason = await fail()
-  assert.match(reason, /by dns-01/)
-  assert.ok(waitsForDns(reason), 'the delegation ends this wait')
+  await assert.rejects(
+    orders.obtain(host, undefined, () => {}),
+    { message: /by dns-01/, details: { awaitsDns: true } },
+    'the delegation ends this wait',
+  )
   assert.deepEqual(ordered, [])
   state.nameServer = edge
   await fail()

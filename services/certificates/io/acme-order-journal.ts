@@ -26,7 +26,7 @@ import {
 } from '../../../edge/acme/order-certificate.ts'
 import { createCsr } from '../../../edge/acme/x509.ts'
 import type { EncryptedFiles } from '../../io/encrypted-files.ts'
-import { type Pause, parsePause, pauseFault } from '../authority-pause.ts'
+import { type Pause, pauseFault, pauseIn } from '../authority-pause.ts'
 import { type HostInDns, hasImproved, type PublicDns } from './public-dns.ts'
 
 export interface OrdersOptions {
@@ -56,7 +56,7 @@ interface PlacedOrder {
   /** DER in base64url. */
   readonly csr: string
   readonly key: string
-  /** Challenge types with which the order resumes. Earlier releases did not record them. */
+  /** Challenge types with which the order resumes. */
   readonly types?: readonly ChallengeType[]
 }
 
@@ -130,7 +130,7 @@ export class AcmeOrders {
       const namesOf = (authority: string) => this.#caaNamesOf(authority)
       const obstacle =
         replaces === undefined && (await dns?.obstacleTo(host, inspecting!, authorities, namesOf))
-      if (obstacle) throw new Fault('certificate/refused', obstacle)
+      if (obstacle) throw obstacle
       begin()
       const { tries = 0, pauses = [] } = this.#entries.get(host) ?? {}
       await this.#write(host, { at: Date.now(), tries: tries + 1, pauses })
@@ -186,10 +186,15 @@ export class AcmeOrders {
   }
 
   /** Keeps a pause that another edge names as its reason, for the case that this edge has to order in its place. */
-  async adoptPause(host: string, reason: string): Promise<void> {
-    const pause = parsePause(reason)
+  async adoptPause(host: string, refusal: Fault): Promise<void> {
+    const pause = pauseIn(refusal)
     if (pause !== undefined && pause.endsAt > Date.now() && this.#unpaused(host).includes(pause.authority))
       await this.#addPause(host, bounded(pause))
+  }
+
+  /** Returns the shortest pause, if no authority accepts an order for `host`. */
+  pauseOf(host: string): Pause | undefined {
+    return this.#unpaused(host).length === 0 ? this.#pausesOf(host)[0] : undefined
   }
 
   caaNames(): Promise<string[][]> {

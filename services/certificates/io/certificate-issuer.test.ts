@@ -102,7 +102,7 @@ test('the next edge of a team orders and renews only if the first cannot reach t
   )
   const ordered = { ...old, chain: 'ordered' }
   const obtain = (outage: string | undefined, held?: typeof old, own?: typeof old) => {
-    const manager = { findExact: () => held, failureOf: () => 'rejected' }
+    const manager = { findExact: () => held, failureOf: () => 'rejected', awaitsDns: () => false }
     const issuerOf = (peer: string): CertificateIssuer =>
       new CertificateIssuer({
         context: { folder: 'unused', settings: { 'domains.roots': '' } },

@@ -123,7 +123,7 @@ export class CertificateIssuer {
       } catch (error) {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. Another operator's may be due to their server or account.
-        if (isOfOther && isPrivate) await this.account.adoptPause(host, error.message)
+        if (isOfOther && isPrivate) await this.account.adoptPause(host, error)
         // A refused account concerns only this edge. So does a firewall that refuses in place of the authority.
         const isOutage =
           isFault(error, 'net/unreachable') ||
@@ -141,7 +141,7 @@ export class CertificateIssuer {
   /** Answers another edge, and tells it to try the next one if this one cannot order. */
   async share(
     host: string,
-    manager: Pick<CertificateManager, 'findExact' | 'failureOf'>,
+    manager: Pick<CertificateManager, 'findExact' | 'failureOf' | 'awaitsDns'>,
     waitMs: number,
   ): Promise<Uint8Array | undefined> {
     let outage = await this.account.outageOf(host)
@@ -151,8 +151,9 @@ export class CertificateIssuer {
     outage ??= await this.account.outageOf(host)
     if (outage !== undefined) throw new Fault('net/unreachable', outage)
     const reason = manager.failureOf(host)
-    if (reason !== undefined) throw new Fault('certificate/refused', reason)
-    return undefined
+    if (reason === undefined) return undefined
+    const details = { pause: this.account.pauseOf(host), awaitsDns: manager.awaitsDns(host) }
+    throw new Fault('certificate/refused', reason, { details })
   }
 
   /**

@@ -5,8 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { isIP } from 'node:net'
-import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
-import { withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { addressText } from '../../../base/ip-address.ts'
 import { parentHost } from '../../../base/text/wildcard-names.ts'
 import { RecordResolver, type Resolved } from '../../../resolver/changes/io/resolve-records.ts'
@@ -95,7 +94,7 @@ export class PublicDns {
     inspecting: Promise<HostInDns>,
     authorities: readonly string[],
     namesOf: (authority: string) => Promise<readonly string[]>,
-  ): Promise<string | undefined> {
+  ): Promise<Fault | undefined> {
     if (this.#options.isAuthorityPrivate) return undefined
     const { leadsHere, hasAlias, isExpected, caaRecords = [] } = await inspecting
     const isElsewhere = leadsHere === false
@@ -105,12 +104,14 @@ export class PublicDns {
         ? undefined
         : await refusalByCaa(host, caaRecords, hasAlias || isExpected, names)
     // The records and the method change with the name servers, so such a refusal is a wait for DNS too.
-    const waiting = isElsewhere && (!hasAlias || refusal) && `${protocolPhrases.awaitsDns} for ${host} yet`
+    // Release 0.9.0 demands this text.
+    const waiting = isElsewhere && (!hasAlias || refusal) && `DNS does not lead to the edges for ${host} yet`
     const obstacle = [waiting, refusal].filter(Boolean).join(', and ')
     if (obstacle === '') return undefined
     const arePublic = await Promise.all(authorities.map(url => this.#isPublic(url)))
     if (arePublic.includes(false)) return undefined
-    return `${obstacle}, so no certificate is ordered`
+    const details = { awaitsDns: Boolean(waiting) }
+    return new Fault('certificate/refused', `${obstacle}, so no certificate is ordered`, { details })
   }
 
   async #isPublic(url: string): Promise<boolean> {
@@ -147,9 +148,6 @@ export async function refusalByCaa(
     .map(name => caaObstacle(issuers, tag, name, usesDns ? ['dns-01'] : undefined))
   return obstacles.includes(undefined) ? undefined : `the CAA records of ${host} ${obstacles[0]}`
 }
-
-/** `reason` may come from the edge that orders. */
-export const waitsForDns = (reason: string): boolean => reason.includes(protocolPhrases.awaitsDns)
 
 export function hasImproved(before: HostInDns | undefined, now: HostInDns | undefined): boolean {
   if (before === undefined || now === undefined) return false

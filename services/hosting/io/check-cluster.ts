@@ -50,7 +50,7 @@ export async function checkCluster(settings: Settings): Promise<{ what: string; 
     return { what: `run in a cluster with Kubernetes ${gitVersion}, as ${user}`, isGood: true }
   } catch (error) {
     if (!isFault(error)) throw error
-    const details = error instanceof ClusterFault ? ` (${error.details})` : ''
+    const details = error instanceof ClusterFault ? ` (${error.reply})` : ''
     return { what: `do not run: ${error.message}${details}`, isGood: false }
   } finally {
     api?.close()

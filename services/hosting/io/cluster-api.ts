@@ -13,16 +13,16 @@ import { http } from '../../../base/io/node-http.ts'
 import { SettingFault } from '../../../base/io/setting-file.ts'
 import { type ClusterObject, type Kind, kinds } from '../kubernetes/application-objects.ts'
 
-/** Everybody can read the message. The cluster's own words may quote private values, so they are in `details`. */
+/** Everybody can read the message. The cluster's own words may quote private values, so they are in `reply`. */
 export class ClusterFault extends Fault {
   /** HTTP status; 0 if the cluster did not respond. */
   readonly status: number
-  readonly details: string
+  readonly reply: string
 
-  constructor(message: string, details: string, status = 0) {
+  constructor(message: string, reply: string, status = 0) {
     super('app/failed', message)
     this.status = status
-    this.details = details.slice(0, 2000)
+    this.reply = reply.slice(0, 2000)
   }
 }
 

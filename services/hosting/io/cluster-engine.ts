@@ -60,7 +60,7 @@ export class ClusterEngine implements Engine {
   async start(launch: Launch): Promise<Instance> {
     const onFault = (fault: Fault): void => {
       if (!(fault instanceof ClusterFault)) return
-      launch.onLine('cluster', 'stderr', fault.details)
+      launch.onLine('cluster', 'stderr', fault.reply)
       this.#warn(fault, launch.deployment.name)
     }
     try {
@@ -227,7 +227,7 @@ export class ClusterEngine implements Engine {
 
   #warn(error: unknown, application?: string): undefined {
     if (!isFault(error)) throw error
-    const details = error instanceof ClusterFault ? error.details : undefined
+    const details = error instanceof ClusterFault ? error.reply : undefined
     this.#host.log.warn({ application, what: error.message, details }, 'a request to the cluster failed')
   }
 }
