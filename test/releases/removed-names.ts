@@ -53,6 +53,9 @@ export const removedNames: readonly string[] = [
   'export replacePaymentContract',
 
   // Routes and their fields, also fields that have become required
+  'route GET /inxt/certificates/<host>',
+  'route POST /inxt/values',
+  'route GET /inxt/apps/<name>/connection',
   'route POST /inxt/uploads/trial/<root>',
   'route GET /inxt/apps/<name>/volumes/<hash>',
   'route GET /inxt/apps/<name> response.snapshot.hashes',
