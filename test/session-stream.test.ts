@@ -7,11 +7,12 @@ import { realClock } from '../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint, upgradeAt } from '../base/io/edge-client.ts'
 import { silentLog } from '../base/io/log.ts'
 import { keyText } from '../base/io/pinned/key-certificate.ts'
+import { encodeFrame, readFrames } from '../base/typed-frames.ts'
 import type { UncheckedRequest } from '../edge/serve-route.ts'
 import type { Host } from '../services/host.ts'
 import { hostingApi } from '../services/hosting/api.ts'
 import { sessionRoutes } from '../services/hosting/io/sessions.ts'
-import { encodeFrame, kinds, readFrames } from '../services/hosting/session-frames.ts'
+import { kinds } from '../services/hosting/session-frames.ts'
 import { serveRoutes } from './serve-routes.ts'
 
 test('a ticket opens one session over pinned TLS, and only for its holder', async () => {

@@ -3,6 +3,7 @@
 // Each listener binds one address. `node:dgram` cannot say at which address a datagram arrived (no IP_PKTINFO), so with
 // a wildcard address an answer could leave from another one than the client asked.
 
+import { once } from 'node:events'
 import type { AddressInfo, Server } from 'node:net'
 import { Fault } from '../fault.ts'
 import { isInContainer } from './in-container.ts'
@@ -36,19 +37,10 @@ export function listenAddressText({ address, port }: ListenAddress): string {
 
 /** Returns the port. Throws Fault `net/port-taken`, or `config/invalid` for an address that cannot be used. */
 export async function listenTcp(server: Server, protocol: string, at: ListenAddress): Promise<number> {
-  await new Promise<void>((resolve, reject) => {
-    const fail = (error: Error): void => reject(bindFault(error, protocol, at))
-    server.once('error', fail)
-    const { address: host, port, isSharedPort: reusePort = false } = at
-    const fd = at.descriptor ?? takeSockets('tcp', at)[0]
-    server.listen(
-      fd === undefined ? { host, port, ipv6Only: true, exclusive: true, reusePort } : { fd },
-      () => {
-        server.off('error', fail)
-        resolve()
-      },
-    )
-  })
+  const { address: host, port, isSharedPort: reusePort = false } = at
+  const fd = at.descriptor ?? takeSockets('tcp', at)[0]
+  server.listen(fd === undefined ? { host, port, ipv6Only: true, exclusive: true, reusePort } : { fd })
+  await once(server, 'listening').catch(error => Promise.reject(bindFault(error, protocol, at)))
   return (server.address() as AddressInfo).port
 }
 

@@ -1,10 +1,10 @@
 // Packs the services of a Compose file into the folder that is published: their images, the files that they mount, and
 // their description.
 
-import { cp, mkdir, mkdtemp, realpath, rm, stat, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, mkdir, realpath, stat, writeFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { Fault } from '../../base/fault.ts'
+import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import type { Volume } from '../../services/hosting/application.ts'
 import {
   type ComposeCopy,
@@ -31,21 +31,17 @@ export interface PackOptions extends Pick<Project, 'file' | 'compose'> {
 /** Faults: input/invalid, build/failed, tool/missing. */
 export async function packServices(options: PackOptions): Promise<FullService[]> {
   const { compose, folder } = options
-  const copiesFolder = await mkdtemp(join(tmpdir(), 'inxt-copies-'))
-  try {
-    const packer = new Packer(options, copiesFolder)
-    const services: FullService[] = []
-    for (const service of compose.services) services.push(await packer.pack(service))
-    for (const { name, waitsFor } of options.nameImage ? [] : services)
-      for (const { service, until } of waitsFor)
-        if (until === 'service_healthy' && services.find(one => one.name === service)?.health === undefined)
-          throw new Fault('input/invalid', `services.${name}.depends_on: ${service} has no healthcheck`)
-    if (services.some(({ copies, seeds = [] }) => copies.length + seeds.length > 0))
-      await runTool('tar', ['-C', copiesFolder, '-cf', join(folder, copiesFile), '.'])
-    return services
-  } finally {
-    await rm(copiesFolder, { recursive: true, force: true })
-  }
+  await using copiesFolder = await temporaryFolder('inxt-copies-')
+  const packer = new Packer(options, copiesFolder.path)
+  const services: FullService[] = []
+  for (const service of compose.services) services.push(await packer.pack(service))
+  for (const { name, waitsFor } of options.nameImage ? [] : services)
+    for (const { service, until } of waitsFor)
+      if (until === 'service_healthy' && services.find(one => one.name === service)?.health === undefined)
+        throw new Fault('input/invalid', `services.${name}.depends_on: ${service} has no healthcheck`)
+  if (services.some(({ copies, seeds = [] }) => copies.length + seeds.length > 0))
+    await runTool('tar', ['-C', copiesFolder.path, '-cf', join(folder, copiesFile), '.'])
+  return services
 }
 
 /** Returns a service before its image and files are known, so that its other fields can be checked early. */

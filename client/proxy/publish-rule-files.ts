@@ -1,8 +1,8 @@
 // Publishes a site that consists only of rule files, from their texts.
 
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
 
 /** Faults: those of `publishFolder`. */
@@ -19,13 +19,9 @@ export async function withFiles<T>(
   files: ReadonlyMap<string, string>,
   use: (folder: string) => Promise<T>,
 ): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-proxy-'))
-  try {
-    await writeFiles(folder, files)
-    return await use(folder)
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  await using folder = await temporaryFolder('inxt-proxy-')
+  await writeFiles(folder.path, files)
+  return await use(folder.path)
 }
 
 export async function writeFiles(folder: string, files: ReadonlyMap<string, string>): Promise<void> {

@@ -5,10 +5,11 @@
 
 import { Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
+import { encodeFrame, readFrames } from '../../base/typed-frames.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { Gateway } from './gateway-interface.ts'
 import type { Provider, Providers } from './provider-lookup.ts'
-import { decodeFrames, encodeFrame, frameKinds } from './reverse-connection-frames.ts'
+import { frameBytesMax, frameKinds } from './reverse-connection-frames.ts'
 
 /** Takes over a connection: receives what the supplier sends, and returns what is sent to it. */
 type Tunnel = (incoming: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>
@@ -46,7 +47,7 @@ export function createReverseConnections(): ReverseConnections {
   let count = 0
 
   const receive = async (supplier: Supplier, incoming: AsyncIterable<Uint8Array>): Promise<void> => {
-    for await (const { kind, bytes } of decodeFrames(incoming)) {
+    for await (const [kind, bytes] of readFrames(incoming, frameBytesMax)) {
       if (kind === frameKinds.roots) supplier.roots = rootsIn(bytes)
       else if (kind === frameKinds.block) supplier.pending.shift()?.(bytes)
       else if (kind === frameKinds.missing) supplier.pending.shift()?.(lacking)

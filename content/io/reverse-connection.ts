@@ -3,7 +3,8 @@
 import type { Duplex } from 'node:stream'
 import { peerApi } from '../../base/api/peers.ts'
 import { http } from '../../base/io/node-http.ts'
-import { decodeFrames, encodeFrame, frameKinds } from '../fetch/reverse-connection-frames.ts'
+import { encodeFrame, readFrames } from '../../base/typed-frames.ts'
+import { frameBytesMax, frameKinds } from '../fetch/reverse-connection-frames.ts'
 
 export interface ReverseConnectionOptions {
   readonly host: string
@@ -32,7 +33,7 @@ export async function serveOverOwnConnection(
   const timer = setInterval(list, listedEveryMs)
   try {
     list()
-    for await (const { kind, bytes } of decodeFrames(socket)) {
+    for await (const [kind, bytes] of readFrames(socket, frameBytesMax)) {
       if (kind !== frameKinds.want) continue
       const block = await options.read(`${bytes}`).catch(() => undefined)
       const frame =

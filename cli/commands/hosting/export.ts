@@ -1,10 +1,10 @@
 // `inxt app export`: the objects that an edge would apply to a cluster, for the application of a Compose file.
 
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { Fault } from '../../../base/fault.ts'
+import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { fullImageName } from '../../../client/hosting/images.ts'
 import { findFolderVolumes } from '../../../client/hosting/mounted-folders.ts'
 import { packServices } from '../../../client/hosting/pack-services.ts'
@@ -86,20 +86,16 @@ async function pack(
   project: Project,
   nameImage: (service: ComposeService) => string,
 ): Promise<Pick<ClusterPlan, 'services' | 'copies'>> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-app-'))
-  try {
-    await mkdir(join(folder, 'images'))
-    const services = await packServices({
-      ...project,
-      architecture: '',
-      folderVolumes: await findFolderVolumes(project, undefined),
-      folder,
-      steps: quiet,
-      warn: printWarning,
-      nameImage,
-    })
-    return { services, copies: await readCopies(folder, services) }
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  await using folder = await temporaryFolder('inxt-app-')
+  await mkdir(join(folder.path, 'images'))
+  const services = await packServices({
+    ...project,
+    architecture: '',
+    folderVolumes: await findFolderVolumes(project, undefined),
+    folder: folder.path,
+    steps: quiet,
+    warn: printWarning,
+    nameImage,
+  })
+  return { services, copies: await readCopies(folder.path, services) }
 }

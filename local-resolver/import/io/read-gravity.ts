@@ -3,11 +3,11 @@
 // The file is not trusted (sqlite.org/security.html). Views and generated columns could run any query, so only
 // ordinary tables are read.
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
+import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { gravityTables } from '../pi-hole-groups.ts'
 
 const rowsMax = 500_000
@@ -15,9 +15,9 @@ const charactersMax = 64 * 1024 * 1024
 
 /** Returns the rows by the name of their table. `place` names the file in errors. Fault config/unreadable. */
 export async function readGravity(bytes: Uint8Array, place: string): Promise<Record<string, unknown[]>> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-import-'))
+  await using folder = await temporaryFolder('inxt-import-')
   try {
-    const file = join(folder, 'gravity.db')
+    const file = join(folder.path, 'gravity.db')
     await writeFile(file, bytes)
     using database = new DatabaseSync(file, { readOnly: true })
     database.exec('PRAGMA trusted_schema = OFF; PRAGMA cell_size_check = ON')
@@ -27,8 +27,6 @@ export async function readGravity(bytes: Uint8Array, place: string): Promise<Rec
       cause,
       hint: 'Export the archive again in Pi-hole, under Settings > Teleporter.',
     })
-  } finally {
-    await rm(folder, { recursive: true, force: true })
   }
 }
 

@@ -102,7 +102,7 @@ test('a query goes to the first resolver that answers, by the transport of its c
     AXFR: [16, 252],
   } as const
   for (const [name, [at, byte]] of Object.entries(others))
-    await assert.rejects(ways.askByTcp(Buffer.from(query).fill(byte, at, at + 1)), /was closed/, name)
+    await assert.rejects(ways.askByTcp(Buffer.from(query).fill(byte, at, at + 1)), /closed the stream/, name)
 })
 
 test('only a private network has ordinary connections and services without limits', () => {

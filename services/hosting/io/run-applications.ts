@@ -1,10 +1,11 @@
 // Connects the reconciler to an engine and to the disk: starts containers, measures them, and remembers their names.
 
 import { randomBytes } from 'node:crypto'
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { openStateFile } from '../../../base/io/state-file.ts'
+import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Host } from '../../host.ts'
 import type { AppResponse, CommandResponse, SessionRequest } from '../api.ts'
@@ -201,22 +202,18 @@ export class Runner {
     // The name is part of the paths of sockets, which have at most 107 bytes.
     const pod = `${name.slice(0, 24)}-${randomBytes(4).toString('hex')}`
     const bytesMax = settings['hosting.imageBytesMax']
-    const images = await mkdtemp(join(folder, imagesPrefix))
-    try {
-      const limits = { bytesMax, filesMax: imageFilesMax }
-      await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images, limits)
-      const instance = await this.#engine.start({
-        ...wanted,
-        ...this.#reportsOf(deployment),
-        pod,
-        services: await this.#servicesOf(deployment, images),
-        folder: images,
-        stateFolder: join(folder, 'sockets'),
-      })
-      return { ...deployment, instance, pod: instance === before?.instance ? before.pod : pod }
-    } finally {
-      await rm(images, { recursive: true, force: true })
-    }
+    await using images = await temporaryFolder(imagesPrefix, folder)
+    const limits = { bytesMax, filesMax: imageFilesMax }
+    await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images.path, limits)
+    const instance = await this.#engine.start({
+      ...wanted,
+      ...this.#reportsOf(deployment),
+      pod,
+      services: await this.#servicesOf(deployment, images.path),
+      folder: images.path,
+      stateFolder: join(folder, 'sockets'),
+    })
+    return { ...deployment, instance, pod: instance === before?.instance ? before.pod : pod }
   }
 
   /** Decrypts the private part in `folder`. Faults: app/failed, bytes/malformed, bytes/too-large. */

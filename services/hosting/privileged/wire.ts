@@ -7,8 +7,9 @@
 
 import type { Socket } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
+import { encodeFrame, readFrames } from '../../../base/typed-frames.ts'
 import { write } from '../io/write-stream.ts'
-import { encodeFrame, readFrames, kinds as sessionKinds } from '../session-frames.ts'
+import { kinds as sessionKinds } from '../session-frames.ts'
 
 /** JSON that is longer than a frame begins in frames of the kind `jsonPart`. */
 export const kinds = { ...sessionKinds, jsonPart: 5, json: 6 } as const
