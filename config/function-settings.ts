@@ -95,9 +95,7 @@ export const functionSettings = {
     min: mib,
     max: 4096 * mib,
     description: 'Maximum size of one SQL database. Its restore points do not count.',
-    advice:
-      'Databases also count toward `functions.diskBytesMax`. If you set only `functions.storeBytesMax`, it ' +
-      'replaces this default.',
+    advice: 'Databases also count toward `functions.diskBytesMax`.',
   },
   'functions.objectBytesMax': {
     default: gib,

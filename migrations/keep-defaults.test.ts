@@ -44,3 +44,13 @@ for (const [edge, format, note, check, storeGib] of folders)
     assert.deepEqual(await start(), [check, storeGib])
     assert.deepEqual(await start('origin.defaultCheck=on', 'store.bytesMax=2GiB'), ['on', 2])
   })
+
+test('databases keep the higher limit of stores that an edge of 0.9.0 gave them', async () => {
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'inxt-defaults-'))
+  const folder = temporary.path
+  writeFileSync(join(folder, 'format.json'), JSON.stringify({ version: 2 }))
+  writeFileSync(join(folder, 'earlier-release.json'), JSON.stringify({ format: 0, isNew: true }))
+  const given = await readSettings({ set: ['functions.storeBytesMax=1GiB'] })
+  await convertFolder({ folder, settings: given.settings, log: silentLog })
+  assert.equal((await withKeptDefaults(given, folder))['functions.databaseBytesMax'], gib)
+})

@@ -44,12 +44,11 @@ async function defaultsOf(
   const kept: { -readonly [K in keyof Settings]?: Settings[K] } = {}
   // Up to 0.5.0, an origin got no request that a visitor had not made.
   if (format > 0) kept['origin.defaultCheck'] = 'off'
-  // In 0.5.0, a lower limit of stores did not apply to databases.
-  if (format === 2)
-    kept['functions.databaseBytesMax'] = Math.max(
-      settingDefinitions['functions.databaseBytesMax'].default,
-      settings['functions.storeBytesMax'],
-    )
+  // Up to 0.9.0, a higher limit of stores also applied to databases. In 0.5.0, a lower one did not.
+  const databaseBytes = settingDefinitions['functions.databaseBytesMax'].default
+  const storeBytes = settings['functions.storeBytesMax']
+  if (format === 2 || storeBytes > databaseBytes)
+    kept['functions.databaseBytesMax'] = Math.max(databaseBytes, storeBytes)
   if (isNew) return kept
   // Up to 0.7.0, these did not shrink with the machine. Lower ones would drop restore points and the copies of partners.
   const today = privateDefaults(await measureMachine(folder))

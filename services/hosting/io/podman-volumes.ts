@@ -30,7 +30,7 @@ interface Migration {
   readonly folder: string
 }
 
-/** Moves what the release stored to the disk, and deletes it afterwards. Faults: app/failed, bytes/*. */
+/** Moves the old volumes to the disk, and deletes them afterwards. Faults: app/failed, bytes/*. */
 export async function migrateVolumes(migration: Migration, deployment: Deployment): Promise<void> {
   const { host, runtime, store, folder } = migration
   const file = join(folder, earlierStateFile)
