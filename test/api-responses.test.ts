@@ -9,7 +9,6 @@ import { edgeApi } from '../base/api/edge.ts'
 import { type JsonRoute, readResponse } from '../base/api/response.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { hostingApi } from '../services/hosting/api.ts'
-import { paymentApi } from '../services/payments/api/payments.ts'
 import { publisherApi } from '../services/publish/api/publisher.ts'
 
 test('fields and words of later versions are tolerated', () => {
@@ -36,14 +35,10 @@ test('an invalid response is an error that names the edge, the route and the fie
     })
 })
 
-test('an error has the code of what happened, also from an edge of the last release', () => {
+test('an error has the code of what happened', () => {
   const refused = '{"code":"publish/refused","what":"no"}'
   const rows: [route: JsonRoute, status: number, text: string, code: string][] = [
     [publisherApi.missing, 403, refused, 'publish/refused'],
-    [publisherApi.logs, 403, refused, 'access/denied'],
-    [publisherApi.setSecret, 403, refused, 'secret/refused'],
-    [hostingApi.command, 403, refused, 'access/denied'],
-    [paymentApi.statement, 403, refused, 'payment/refused'],
     [edgeApi.status, 507, '{"code":"store/full","what":"full"}', 'store/full'],
     [edgeApi.status, 403, '{"code":"of/later","what":"no"}', 'edge/failed'],
     [edgeApi.status, 502, '<html>', 'edge/failed'],
@@ -51,6 +46,17 @@ test('an error has the code of what happened, also from an edge of the last rele
   ]
   for (const [route, status, text, code] of rows)
     assert.throws(() => readResponse(route, 'edge', status, text), { code }, `${route.path} ${text}`)
+})
+
+test('a route that an edge lacks says to upgrade that edge, and missing content does not', () => {
+  const answer = (code: string) => () =>
+    readResponse(edgeApi.edges, 'e', 404, `{"code":"${code}","what":"no"}`)
+  assert.throws(answer('http/404'), {
+    code: 'edge/failed',
+    message: 'e: GET /inxt/edges is unknown there',
+    hint: 'Upgrade e to the release of this program.',
+  })
+  assert.throws(answer('content/missing'), { code: 'content/missing', message: 'e: no' })
 })
 
 test('a publisher waits for a rate limit, within the time of its call', async t => {

@@ -103,16 +103,12 @@ export const edgeProblem = v.object({
   kind: about(v.string(), 'The page on monitoring lists the kinds, such as `clock` or `disk`.'),
   what: v.string(),
   hint: v.string(),
-  isFailing: about(
-    v.optional(v.boolean()),
-    'Visits or changes fail now. Otherwise, the problem will need attention.',
-  ),
+  isFailing: about(v.boolean(), 'Visits or changes fail now. Otherwise, the problem will need attention.'),
   subjects: about(v.optional(texts), 'Up to 50 of the sites, hosts, domains or edges that have it.'),
 })
 export type EdgeProblem = Infer<typeof edgeProblem>
 
-/** Edges of release 0.3.0 do not say whether a problem makes visits or changes fail. */
-export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
+export const isFailing = (one: EdgeProblem): boolean => one.isFailing
 
 const selfTestResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
 const functionsSelfTest = v.object({
@@ -177,25 +173,16 @@ const edgeStatus = v.object({
     v.optional(v.boolean()),
     'Lists of sites, hosts and versions have only what the key of the caller may see.',
   ),
-  redisPort: about(v.optional(v.number()), '0 if the edge accepts no Redis clients.'),
-  closedPorts: about(
-    v.optional(texts),
-    'Other edges cannot reach these ports, so DNS does not list this edge.',
-  ),
-  isExcluded: about(
-    v.optional(v.boolean()),
-    'Other edges received wrong data, so DNS does not list this edge.',
-  ),
+  redisPort: about(v.number(), '0 if the edge accepts no Redis clients.'),
+  closedPorts: about(texts, 'Other edges cannot reach these ports, so DNS does not list this edge.'),
+  isExcluded: about(v.boolean(), 'Other edges received wrong data, so DNS does not list this edge.'),
   problems: about(
-    v.optional(v.array(edgeProblem)),
+    v.array(edgeProblem),
     'What is wrong, and what to do. In a private network, only the server itself gets names and paths.',
   ),
   chain: v.object({
     height: v.number(),
-    rulesHeight: about(
-      v.optional(v.number()),
-      'Changes of scopes and Redis passwords up to this block are in effect.',
-    ),
+    rulesHeight: about(v.number(), 'Changes of scopes and Redis passwords up to this block are in effect.'),
     isOld: about(
       v.optional(v.boolean()),
       'The edge cannot apply the latest blocks of the chain, so DNS does not list it.',
@@ -227,11 +214,8 @@ const edgeStatus = v.object({
     v.optional(edgeLocation),
     'The place of the edge. Absent if it makes no difference to DNS.',
   ),
-  missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
-  linksAllSites: about(
-    v.optional(v.boolean()),
-    'Every site with content has a DNSLink record (`ipfs.dnslink`).',
-  ),
+  missingAddOns: about(v.array(v.string()), 'The edge runs without these native add-ons.'),
+  linksAllSites: about(v.boolean(), 'Every site with content has a DNSLink record (`ipfs.dnslink`).'),
   expiringNames: about(
     v.optional(
       v.object({
@@ -265,10 +249,10 @@ const edgeStatus = v.object({
     blocks: v.number(),
     bytes: v.number(),
     bytesMax: v.number(),
-    pinnedBytes: about(v.optional(v.number()), 'The part of `bytes` that cannot be evicted.'),
-    siteBytesMax: v.optional(v.number()),
-    siteBlocksMax: about(v.optional(v.number()), 'A site has one block for each file, folder and 256 KiB.'),
-    deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
+    pinnedBytes: about(v.number(), 'The part of `bytes` that cannot be evicted.'),
+    siteBytesMax: v.number(),
+    siteBlocksMax: about(v.number(), 'A site has one block for each file, folder and 256 KiB.'),
+    deniedSites: about(v.number(), 'The number of sites that the deny list refuses.'),
     siteFormat: about(v.optional(v.number()), 'The newest format of site versions that the edge reads.'),
     holds: about(texts, 'The CIDs whose content is stored completely.'),
   }),

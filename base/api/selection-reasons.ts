@@ -1,5 +1,4 @@
-// Why DNS chooses an edge or leaves it out (`inxt why`). Commands of release 0.8.0 visit an edge that is not in the
-// answer only for `farther`, `takes turns` and `overloaded`, so a new reason of that kind must be a field beside them.
+// Why DNS chooses an edge or leaves it out (`inxt why`).
 
 /** DNS returns such an edge, at least to other clients or at other times. */
 type NamingReason =

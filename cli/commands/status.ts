@@ -38,7 +38,7 @@ export async function status(options: StatusOptions): Promise<void> {
   const { checks, reports, delegation } = await checkNetwork(opened)
   const verdict = verdictOf(checks)
   const chosen = chooseEdge(reports, options.edge)
-  const isSplit = reports.some(({ status }) => status?.problems?.some(({ kind }) => kind === 'split'))
+  const isSplit = reports.some(({ status }) => status?.problems.some(({ kind }) => kind === 'split'))
   if (isSplit || reports.every(({ status }) => status === undefined)) markFailed()
   if (options.json) {
     const edges = reports.map(({ edge, status }) => ({

@@ -28,8 +28,6 @@ export async function awaitAccessChange(
       if (chain === undefined) return false
       // An edge whose endpoints lag refuses all credentials, and will not read the block soon.
       if (chain.namesFrom !== undefined) return 'failed'
-      // Edges of release 0.2.0 enforce no rules.
-      if (chain.rulesHeight === undefined) return 'failed'
       return Math.min(chain.height, chain.rulesHeight) >= block && 'applied'
     })
     return outcome === 'applied'

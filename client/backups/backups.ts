@@ -20,7 +20,7 @@ export async function listBackups(network: Pick<Network, 'edges'>): Promise<Edge
 }
 
 function stateOf(status: EdgeStatus | undefined): EdgeBackups['state'] {
-  if (status?.problems?.some(({ kind }) => kind === 'backup')) return 'failing'
+  if (status?.problems.some(({ kind }) => kind === 'backup')) return 'failing'
   if (status?.backup === undefined) return 'unknown'
   return status.backup === null ? 'unscheduled' : 'current'
 }

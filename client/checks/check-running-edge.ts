@@ -19,7 +19,7 @@ const dataHint =
 
 /** Returns nothing if one of the edge's problems explains why DNS does not name it. */
 function checkNamed(
-  { closedPorts = [], isExcluded, serving, address, chain, problems = [] }: EdgeStatus,
+  { closedPorts = [], isExcluded, serving, address, chain, problems }: EdgeStatus,
   isPrivate: boolean,
   isLeftOut: boolean,
 ): Checks {
@@ -45,7 +45,7 @@ function checkNamed(
 
 /** Judges the status that a running edge reports. `isLeftOut` is what most other edges say about it. */
 export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut = false): Checks {
-  const { problems = [] } = status
+  const { problems } = status
   const { healthy, height, namesFrom } = status.chain
   return [
     ok('edge', `runs, version ${status.version}`),

@@ -27,7 +27,7 @@ const kindsOfStores: readonly string[] = [
 
 /** Each store that is tried may start a process, so the check of a whole network needs a reason for it. */
 export function mayFailStores({ status }: EdgeReport): boolean {
-  return status === undefined || (status.problems ?? []).some(({ kind }) => kindsOfStores.includes(kind))
+  return status === undefined || status.problems.some(({ kind }) => kindsOfStores.includes(kind))
 }
 
 /** Only functions make visitors depend on the stores. `hasFunctions` is called only if the check does not pass. */

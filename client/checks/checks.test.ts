@@ -112,7 +112,7 @@ function reportsOf(...edges: ({ obstacle?: string; problem?: string } | null)[])
       serving,
       domains: { problems: [] },
       members: serving.map(host => ({ host, standing: 'alive' })),
-      problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '' }] : [],
+      problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '', isFailing: true }] : [],
       chain: { sequencer: '192.0.2.1', obstacle, healthy: true },
     }
     return { edge: edgeAt(address), status: (status ?? undefined) as EdgeStatus | undefined }
@@ -328,7 +328,7 @@ test('a name server without an address is named, although the others serve the v
 
 test('the check of one site leaves out the failing pages of others', () => {
   const [report] = reportsOf({})
-  const problems = [{ kind: 'pages', what: 'shop fails', hint: '', subjects: ['shop'] }]
+  const problems = [{ kind: 'pages', what: 'shop fails', hint: '', isFailing: true, subjects: ['shop'] }]
   const reports = [{ ...report!, status: { ...report!.status, problems } as EdgeStatus }]
   const warns = (site?: string) =>
     checkEdges(reports, false, undefined, [], site).some(({ name }) => name === 'pages')
@@ -337,7 +337,7 @@ test('the check of one site leaves out the failing pages of others', () => {
 
 test('the hint of an edge names that edge, because it is read on other machines', () => {
   const [report] = reportsOf({})
-  const problems = [{ kind: 'backup', what: 'failed', hint: 'Repeat it on this server.' }]
+  const problems = [{ kind: 'backup', what: 'failed', hint: 'Repeat it on this server.', isFailing: true }]
   const status = { ...report!.status, problems } as EdgeStatus
   assert.equal(checkEdges([{ ...report!, status }], false).at(-1)!.hint, 'Repeat it on 192.0.2.1.')
 })

@@ -31,7 +31,7 @@ const edgeAt = (address: string) => ({
 function reportOf(address: string, status: object | undefined): EdgeReport {
   const usual = {
     address,
-    version: '0.8.0',
+    problems: [],
     serving: [address],
     members: [],
     chain: {},

@@ -1,4 +1,4 @@
-// Turns the edges that the owner of a domain names, and the lists of release 0.7.0, into keys of the registry.
+// Turns the edges that the owner of a domain names, and the addresses in signed lists, into keys of the registry.
 
 import { isPeerKey } from '../../base/edge-list.ts'
 import { Fault, unlessFault } from '../../base/fault.ts'

@@ -17,8 +17,8 @@ export interface ReleasedZone {
 }
 
 /**
- * Returns the last release, unless that was of an empty zone and an earlier one was not. A colleague's undo with
- * release 0.6.0 leaves such a zone. Faults: access/denied, net/unreachable, edge/failed.
+ * Returns the last release, unless that was of an empty zone and an earlier one was not. The chain may record such a
+ * release after a colleague's undo. Faults: access/denied, net/unreachable, edge/failed.
  */
 export async function findReleasedZone(
   chain: OpenChain,

@@ -10,7 +10,6 @@ test('an owner is warned when half of the edges are gone, or a list needs a comm
     count: 4,
     gone: [],
     hasAddresses: false,
-    isOutdated: false,
   }
   const gone = (...causes: AdmittedList['gone'][number]['why'][]) =>
     causes.map((why, i) => ({ edge: `192.0.2.${i}`, why }))
@@ -24,7 +23,6 @@ test('an owner is warned when half of the edges are gone, or a list needs a comm
     [{ count: 1, gone: gone('down') }, /^none none of the edges that a\.example admits/],
     [{ isFile: true, gone: gone('moved') }, /^few .* has moved.*zone publish/],
     [{ hasAddresses: true }, /^advice .* by their addresses.*dns sign a\.example/],
-    [{ isOutdated: true }, /^advice release 0\.7\.0/],
   ]
   for (const [state, expected] of rows) {
     const found = findingOf({ ...list, ...state })

@@ -89,7 +89,7 @@ export async function findDead(edges: readonly RegisteredEdge[]): Promise<Readon
   return new Set(edges.filter((_, i) => !statuses[i] && isDead(reports[i]!.edge.address, statuses)))
 }
 
-/** As `listEdges`, without the lapsed entries of dead edges. An edge of release 0.7.0 serves without renewing. */
+/** As `listEdges`, without the lapsed entries of dead edges. */
 export async function countedEdges(source: EdgeSource): Promise<readonly RegisteredEdge[]> {
   return await withoutAbandoned(await listEdges(source))
 }

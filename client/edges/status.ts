@@ -25,7 +25,7 @@ export const stalledHint =
   'the problem of each edge.'
 
 export function hasProblem({ problems }: Pick<EdgeStatus, 'problems'>, kind: ProblemKind): boolean {
-  return problems?.some(problem => problem.kind === kind) ?? false
+  return problems.some(problem => problem.kind === kind)
 }
 
 type Statuses = readonly (EdgeStatus | undefined)[]

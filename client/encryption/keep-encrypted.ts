@@ -135,8 +135,8 @@ async function readIndexStart(root: CID, get: GetBlock): Promise<Uint8Array | un
 }
 
 /**
- * Whether an encrypted version replaces a readable one, or undefined if no edge tells. The name is then cleared first:
- * an edge of the previous release that cannot fetch the new version would go on serving the readable one.
+ * Whether an encrypted version replaces a readable one, or undefined if no edge tells. The name is then cleared first.
+ * Release 0.9.0 demands that: its edges go on serving the readable version while they cannot fetch the new one.
  */
 export async function becomesEncrypted(
   chain: OpenChain,

@@ -36,7 +36,6 @@ interface Findings {
   readonly targets: readonly TargetHealth[]
   /** Sites whose visitors get errors, according to an edge. */
   readonly failingSites: readonly string[]
-  /** Edges of release 0.6.0 give no reasons. */
   readonly siteFailures?: readonly SiteFailure[]
   /** Sites whose start page an edge has in its cache. */
   readonly cachedSites: readonly string[]

@@ -50,7 +50,7 @@ async function edgesOfChain(rpc: EdgeRpc, addresses: Addresses): Promise<Network
   return Number(chainId) === addresses.chainId ? edges : undefined
 }
 
-/** Release 0.4.0 left removed servers in `edges`, which commands ask whenever the chain does not answer. */
+/** Also drops removed servers from `edges`, which commands ask whenever the chain does not answer. */
 function withEndpoints(network: Network, rpc: string): Network {
   const keys = parseEdgeUrls(rpc).map(({ peerKey }) => peerKey)
   return {

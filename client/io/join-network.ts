@@ -52,7 +52,7 @@ interface WantedName {
 export interface StaleRegistration {
   readonly name: string
   readonly account: string
-  /** False if the sequencer runs release 0.3.0, or an earlier run was interrupted. */
+  /** False if an earlier run was interrupted. */
   readonly isRemoved: boolean
   /** Names of the keys created on that server and revoked with it. */
   readonly endedKeys: readonly string[]

@@ -246,7 +246,7 @@ export async function readProfile(nameOrPath: string): Promise<Network> {
   const found = added ?? (await findLocal(nameOrPath))
   if (found?.addresses?.builtIn !== undefined)
     return { ...found, walletFile: found.walletFile || memberKeyFile(found.addresses) }
-  // Release 0.5.0 did not save whether the endpoints are the user's own.
+  // Without `publishedRpc`, the endpoints count as the user's own.
   if (found !== undefined) return added === undefined ? found : { publishedRpc: '', ...found }
   const names = await listNetworks()
   throw new Fault('config/unreadable', `there is no network ${nameOrPath}`, {

@@ -25,7 +25,7 @@ export interface NetworkEdge {
   /** 0 if the edge has no HTTPS. */
   readonly httpsPort: number
   readonly overlayPort: number
-  /** The registered key. Profiles of a devnet, which is on this machine, and of release 0.4.0 have none. */
+  /** The registered key. Absent for a devnet, which is on this machine, and where a profile gives only an address. */
   readonly peerKey?: string | undefined
   /** Process id in a local devnet, otherwise 0. */
   readonly pid: number
@@ -39,7 +39,7 @@ export interface Network {
   readonly rpc: string
   /** Endpoints of the published profile, which the user may have replaced in `rpc`. */
   readonly publishedRpc?: string | undefined
-  /** Contract addresses from `inxt network deploy`. Devnets of earlier releases have only `addressesFile`. */
+  /** Contract addresses from `inxt network deploy`. If absent, they are in `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
   /** Empty if the profile has no wallet. */

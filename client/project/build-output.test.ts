@@ -189,21 +189,6 @@ test('the half-built pages of a killed build are not published', async t => {
   assert.equal(files(), 'about index.html')
 })
 
-for (const [release, aside] of [
-  ['0.7.0', 'docs/.inxt-aside/out'],
-  ['0.8.0', '.inxt-aside/docs%2Fout'],
-] as const)
-  test(`files that release ${release} has put aside come back`, async t => {
-    const { base, begin, build, files } = siteWith(t, 'docs/out', { isOutput: true })
-    write(join(base, aside), { 'a/menu.pdf.aside': '', '.gitignore': '*' })
-    write(base, { 'docs/out/.inxt/draft': '' })
-    await (await begin()).undo()
-    assert.deepEqual(filesIn(base).sort(), ['docs/out/.inxt/draft', 'docs/out/a/menu.pdf'])
-    assert.equal(existsSync(join(base, dirname(aside))), false)
-    await build('index.html')
-    assert.equal(files(), '.inxt/draft index.html')
-  })
-
 test('a reference to a removed file causes a warning', async t => {
   const rows: [removed: string, written: Files, warns: boolean][] = [
     ['main.js', { 'index.html': '<script type=module src="/main.js?2"></script>' }, true],

@@ -1,8 +1,8 @@
 // Gives a build an empty output folder, and can undo that until the version is published. Files are only ever moved,
 // between the folder and its stash (docs/decisions/0109-one-gate-before-going-live.md).
 
-import { existsSync, lstatSync, rmSync } from 'node:fs'
-import { basename, dirname, join, relative } from 'node:path'
+import { existsSync, lstatSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -40,9 +40,6 @@ export interface OutputOptions {
   readonly env?: string | undefined
   readonly onNote: (text: string) => void
 }
-
-/** Where releases 0.7.0 and 0.8.0 kept the files during a build, each with the ending `.aside`. */
-const formerAside = '.inxt-aside'
 
 const isPrivate = (path: string): boolean => path.startsWith(`${privateFolder}/`)
 const isNamed = (path: string): boolean => !isHashed(path.split('/'))
@@ -228,38 +225,22 @@ export class BuildOutput {
     })
   }
 
-  /** Puts back what a killed process, or an earlier release, has left aside. Returns the paths that gave way. */
-  #recover(recorded: string | undefined, isTracked: (path: string) => boolean): string[] {
+  /** Puts back what a killed process has left aside. Returns the paths that gave way. */
+  #recover(aside: string | undefined, isTracked: (path: string) => boolean): string[] {
+    if (aside === undefined || !existsSync(aside)) return []
     const { folder } = this
-    const { base } = this.#options
-    const name = encodeURIComponent(relative(base, folder) || '.').replaceAll('.', '%2E')
-    const former = [join(base, formerAside, name), join(dirname(folder), formerAside, basename(folder))]
-    const undone: string[][] = []
-    for (const aside of new Set([...former, recorded ?? []].flat().filter(existsSync))) {
-      const ending = basename(dirname(aside)) === formerAside ? '.aside' : ''
-      const paths = filesIn(aside).flatMap(one =>
-        one.endsWith(ending) ? one.slice(0, one.length - ending.length) : [],
-      )
-      const inTheWay = new Set(paths.flatMap(path => obstacleTo(folder, path) ?? []))
-      const written = this.#files().filter(path => inTheWay.has(path) && !isTracked(path))
-      this.#displace(written, 'interrupted')
-      undone.push(written)
-      for (const path of paths) {
-        const isFree = obstacleTo(folder, path) === undefined
-        moveFile(
-          join(aside, path + ending),
-          isFree ? join(folder, path) : this.#stash.pathOf('interrupted', path),
-        )
-      }
-      this.#note('were put back after an interrupted build', paths)
-      this.#note(
-        `were in their place, and are now in ${shortPath(this.#stash.pathOf('interrupted'))}`,
-        written,
-      )
-      if (ending) rmSync(join(aside, '.gitignore'), { force: true })
-      removeEmptyFolders(ending ? dirname(aside) : aside)
+    const paths = filesIn(aside)
+    const inTheWay = new Set(paths.flatMap(path => obstacleTo(folder, path) ?? []))
+    const written = this.#files().filter(path => inTheWay.has(path) && !isTracked(path))
+    this.#displace(written, 'interrupted')
+    for (const path of paths) {
+      const isFree = obstacleTo(folder, path) === undefined
+      moveFile(join(aside, path), isFree ? join(folder, path) : this.#stash.pathOf('interrupted', path))
     }
-    return undone.flat()
+    this.#note('were put back after an interrupted build', paths)
+    this.#note(`were in their place, and are now in ${shortPath(this.#stash.pathOf('interrupted'))}`, written)
+    removeEmptyFolders(aside)
+    return written
   }
 
   #displace(paths: readonly string[], part: StashPart): void {

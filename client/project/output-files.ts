@@ -15,7 +15,7 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
-/** Never published. In an output, releases up to 0.8.0 kept the files there that no build wrote. */
+/** Never published. In an output, it may contain files that no build wrote. */
 export const privateFolder = '.inxt'
 /** An incomplete copy from another file system. */
 const partialCopy = '.inxt-copy'

@@ -46,8 +46,6 @@ import { isRestricted } from './worker-routes.ts'
 import { checkWrangler, readWrangler, redirectFile, type Wrangler, wranglerFiles } from './wrangler-config.ts'
 
 export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'>, FormerHost {
-  /** For `importVersion`. */
-  readonly earlierGenerated: ReadonlyMap<string, Uint8Array>
   readonly folder: string
   readonly notes: readonly string[]
   readonly unsupported: readonly Unsupported[]
@@ -360,7 +358,6 @@ export class Project {
       draft.unreadRules.push(join(root, file))
     }
     if (draft.generated.has(optionsFile)) for (const file of toolFiles) draft.omit(file)
-    const earlierGenerated = new Map([...draft.generated, ...(await draft.changedRuleFiles())])
     const builtFor = JSON.stringify({
       environment,
       isRestricted: (!isOwnLayout && isRestricted(wrangler)) || undefined,
@@ -372,7 +369,6 @@ export class Project {
     return {
       folder: relative('.', folder ?? root) || '.',
       generated,
-      earlierGenerated,
       omitted,
       bundled,
       notes,

@@ -187,10 +187,10 @@ export class SiteDraft {
   /** Writes the rule files that have changed. */
   async finish(): Promise<void> {
     if (this.urlStyle !== undefined) this.#addUrlStyle(this.urlStyle)
-    for (const [name, bytes] of await this.changedRuleFiles()) this.generated.set(name, bytes)
+    for (const [name, bytes] of await this.#changedRuleFiles()) this.generated.set(name, bytes)
   }
 
-  async changedRuleFiles(): Promise<Map<string, Uint8Array>> {
+  async #changedRuleFiles(): Promise<Map<string, Uint8Array>> {
     const changed = new Map<string, Uint8Array>()
     const files = { _redirects: this.redirects, _headers: this.headers }
     for (const [name, lines] of Object.entries(files)) {

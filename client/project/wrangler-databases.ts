@@ -38,7 +38,7 @@ interface Config {
   readonly base: string
 }
 
-/** An empty member is left out, because release 0.3.0 refuses it. Faults: bytes/too-large, config/invalid. */
+/** Faults: bytes/too-large, config/invalid. */
 export function databaseOptionsOf(
   root: string,
   config: Config | undefined,

@@ -28,7 +28,6 @@ type Links = Infer<v.ObjectSchema<typeof linkSchemas, undefined>> & {
   readonly file?: string
 }
 
-/** Empty members are left out, because edges of release 0.3.0 refuse keys that they do not know. */
 export function linkOptionsOf(config: Links): LinkOptions {
   const { file, name, r2_buckets = [], services = [], hyperdrive = [] } = config
   const buckets = r2_buckets.map(({ binding, bucket_name }) => {

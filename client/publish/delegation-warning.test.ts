@@ -7,8 +7,8 @@ import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegati
 
 const network = { suffix: 'cdn.example', rpc: 'edge://' } as Network
 const undelegated = [{ kind: 'delegation', isFailing: true }]
-const report = (ageS: number, problems?: object[]) =>
-  ({ edge: {}, status: { startedAt: Date.now() - ageS * 1000, problems } }) as EdgeReport
+const report = (ageS: number, problems: object[] = []) =>
+  ({ edge: {}, status: { startedAt: Date.now() - ageS * 1000, problems } }) as unknown as EdgeReport
 
 test('a publisher is warned if the edges report that the suffix is not delegated', () => {
   const warningOf = (problems?: object[]): string => {

@@ -80,7 +80,7 @@ export async function checkOpenNetwork(
   if (parents[0] !== undefined && (await isResolvedInternally(suffix, parents[0], working))) return
   const counts = parents.map(parent => countWorking(delegationOf(suffix, parent), working))
   const reported = live.flatMap(
-    ({ status }) => status!.problems?.find(({ kind }) => kind === 'delegation') ?? [],
+    ({ status }) => status!.problems.find(({ kind }) => kind === 'delegation') ?? [],
   )
   // The edges have queried the name servers, and also know of a closed port. One stranger's word is not enough.
   const isMost = (count: number): boolean => 2 * count > live.length

@@ -7,7 +7,7 @@ import { acceptingEdges } from './hash-and-upload.ts'
 
 type Live = ReturnType<typeof requireLive>[number]
 
-const edge = (address: string, siteBytesMax?: number, siteBlocksMax?: number): Live => {
+const edge = (address: string, siteBytesMax: number, siteBlocksMax: number): Live => {
   const content = { siteBytesMax, siteBlocksMax } as EdgeStatus['content']
   return { edge: { address } as Live['edge'], status: { content } as EdgeStatus }
 }
@@ -20,12 +20,12 @@ test('a site goes to the edges that accept its size and number of files, before 
     )
     return { blocks: new Map(sources) }
   }
-  const all = [edge('small', 100, 100), edge('large', 1000, 20), edge('earlier')]
+  const all = [edge('small', 100, 100), edge('large', 1000, 20)]
   const accepting = (live: Live[], blocks: number, bytes: number): string[] =>
     acceptingEdges(site(blocks, bytes), live).map(({ address }) => address)
-  assert.deepEqual(accepting(all, 10, 100), ['small', 'large', 'earlier'])
-  assert.deepEqual(accepting(all, 10, 101), ['large', 'earlier'])
-  assert.deepEqual(accepting(all, 21, 100), ['small', 'earlier'])
+  assert.deepEqual(accepting(all, 10, 100), ['small', 'large'])
+  assert.deepEqual(accepting(all, 10, 101), ['large'])
+  assert.deepEqual(accepting(all, 21, 100), ['small'])
   const tooLarge = (text: RegExp) => (error: unknown) =>
     isFault(error, 'bytes/too-large') && text.test(error.message)
   assert.throws(() => accepting(all.slice(0, 2), 101, 50), tooLarge(/101 files.*at most 100/))

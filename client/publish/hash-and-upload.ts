@@ -270,15 +270,13 @@ export function acceptingEdges(
   live: ReturnType<typeof requireLive>,
 ): readonly NetworkEdge[] {
   const bytes = [...blocks.values()].reduce((sum, block) => sum + block.bytes, 0)
-  const bytesMaxOf = ({ status }: (typeof live)[number]): number =>
-    status.content.siteBytesMax ?? Number.POSITIVE_INFINITY
-  const blocksMaxOf = ({ status }: (typeof live)[number]): number =>
-    status.content.siteBlocksMax ?? Number.POSITIVE_INFINITY
-  const large = live.filter(report => bytesMaxOf(report) >= bytes)
-  if (large.length === 0) throw tooLarge(sizeText(bytes), sizeText(Math.max(...live.map(bytesMaxOf))))
-  const accepting = large.filter(report => blocksMaxOf(report) >= blocks.size)
+  const large = live.filter(({ status }) => status.content.siteBytesMax >= bytes)
+  const most = (limit: 'siteBytesMax' | 'siteBlocksMax', among = live): number =>
+    Math.max(...among.map(({ status }) => status.content[limit]))
+  if (large.length === 0) throw tooLarge(sizeText(bytes), sizeText(most('siteBytesMax')))
+  const accepting = large.filter(({ status }) => status.content.siteBlocksMax >= blocks.size)
   if (accepting.length === 0)
-    throw tooLarge(`${blocks.size} files and parts of files`, `${Math.max(...large.map(blocksMaxOf))}`)
+    throw tooLarge(`${blocks.size} files and parts of files`, `${most('siteBlocksMax', large)}`)
   return accepting.map(({ edge }) => edge)
 }
 

@@ -116,7 +116,7 @@ export async function importSite(
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
   const { errors } = parseNamedPaths(Buffer.from((await bytesOfFile(plain, smokeTestFile)) ?? []).toString())
-  // Sites of earlier releases may have a file of this name for another purpose.
+  // A site may have a file of this name for another purpose.
   for (const error of errors.slice(0, 3))
     await steps.note(`smoke tests ignore part of ${smokeTestFile}: ${error}`)
   const counted = rulesText(rules)

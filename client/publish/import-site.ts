@@ -69,7 +69,7 @@ async function fetchSite(
     })
   }
   const live = requireLive(await edgeReports(network))
-  const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? 0))
+  const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax))
   const guard = createGuard({
     allowed: providerNetwork.flatMap(text => text.split(',')),
     isOurs: () => false,

@@ -8,51 +8,38 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'
 import { type SealingOptions, sealPrivateFiles } from './seal-private-files.ts'
 
-export interface VersionFiles extends SelectionOptions, Pick<SealingOptions, 'readLiveRedirects'> {
-  /** What release 0.5.0 generated for the project: no rules for final slashes or hashed names. */
-  readonly earlierGenerated?: SelectionOptions['generated'] | undefined
-}
+export type VersionFiles = SelectionOptions & Pick<SealingOptions, 'readLiveRedirects'>
 
 /** Fault input/invalid unless the folder is this version, with private or with public code. */
 export async function importVersion(
   folder: string,
   root: string,
-  { earlierGenerated, ...selection }: VersionFiles,
+  selection: VersionFiles,
   protectedPaths?: SealingOptions['protectedPaths'],
 ): Promise<{ imported: Imported; key?: Uint8Array }> {
-  const { include = [] } = selection
   const scan = await scanFolder(folder, selection)
   const { withTrailingSlashes } = await import('../site-checks/trailing-slashes.ts')
-  let found = ''
   const sealings = [
     ...(protectedPaths ? [true, false].map(isCodePrivate => ({ isCodePrivate, protectedPaths })) : []),
     {},
     { readLiveRedirects: selection.readLiveRedirects },
   ]
-  // Release 0.5.0 added no rules for final slashes.
-  for (const files of new Set([scan, await withTrailingSlashes(scan)])) {
-    const imported = await hashFiles(files)
-    found = formatCid(imported.root)
-    if (found === root) return { imported }
-    for (const sealing of sealings) {
-      const { scan: encrypted, sealed } = await sealPrivateFiles(files, undefined, sealing)
-      const again = encrypted !== files && (await hashFiles(encrypted))
-      if (again && formatCid(again.root) === root)
-        return { imported: again, ...(sealed && { key: sealed.key }) }
-    }
+  const files = await withTrailingSlashes(scan)
+  const imported = await hashFiles(files)
+  const found = formatCid(imported.root)
+  if (found === root) return { imported }
+  for (const sealing of sealings) {
+    const { scan: encrypted, sealed } = await sealPrivateFiles(files, undefined, sealing)
+    const again = encrypted !== files && (await hashFiles(encrypted))
+    if (again && formatCid(again.root) === root)
+      return { imported: again, ...(sealed && { key: sealed.key }) }
   }
-  if (earlierGenerated !== undefined)
-    return importVersion(folder, root, { ...selection, generated: earlierGenerated }, protectedPaths)
   if (!scan.files.has(optionsFile))
     throw new Fault('input/invalid', `${folder} contains ${found}, not ${root}`, {
       hint: protectedPaths
         ? 'Check out the files of that version first. If another machine has encrypted some, use `inxt publish`.'
         : 'Check out the files of that version first.',
     })
-  // Release 0.4.0 published them as files.
-  const migrations = scan.skipped.flatMap(({ path, reason }) => (reason === 'migration' ? path : []))
-  if (migrations.some(path => !include.includes(path)))
-    return importVersion(folder, root, { ...selection, include: [...include, ...migrations] })
   throw new Fault(
     'input/invalid',
     `${folder} is not the version ${root}, or another machine has encrypted its code`,

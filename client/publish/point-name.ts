@@ -85,7 +85,7 @@ export function cidOf(contenthash: string): string | undefined {
 export interface OwnedName {
   readonly label: string
   readonly contenthash: string
-  /** Whether a separate transaction first takes the current version offline, which older edges may still serve. */
+  /** Whether a separate transaction first takes the current version offline (see `becomesEncrypted`). */
   readonly isClearedFirst: boolean
   /** Whether an encrypted version follows a plain one, also if the site was offline in between. */
   readonly becomesEncrypted?: boolean

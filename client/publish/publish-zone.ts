@@ -96,7 +96,7 @@ export function rootOfFiles(files: ZoneFiles): Promise<string> {
   return withFolder(files, async ({ root }) => formatCid(root))
 }
 
-/** Edges of release 0.3.0 accept this much by default. */
+/** Edges accept at least this much by default. */
 const bytesMax = 4 * 1024 * 1024
 
 /** Validates the files as an edge will, before anything is paid for. */

@@ -99,7 +99,7 @@ export async function readNoteList(
   return { notes, listedAt: answers.map(answer => answer?.listedAt ?? 0) }
 }
 
-/** As `readNotes`, and the earlier lists of kept versions, which edges up to release 0.7.0 lack. Faults: chain/*. */
+/** As `readNotes`, and the earlier lists of kept versions. Faults: chain/*. */
 export async function readNotesWithPast(
   chain: OpenChain,
   edges: readonly NetworkEdge[],

@@ -40,7 +40,7 @@ const refuseUndo = (reason: string) => () => Promise.reject(new Fault('rule/weak
 /** A rule that protects the site stays in any case. Faults: publish/broken, and those of `change`. */
 export async function addIfWorking<Result>(site: SmokeTarget, step: RuleStep<Result>): Promise<Result> {
   const { rule } = step
-  // Edges of release 0.6.0 would let the test pass the new rule from an address that it admits.
+  // A learned page may be what the rule is meant to protect.
   const target = keepsOut(rule) ? { ...site, pages: site.pages.filter(page => !page.isLearned) } : site
   const { isUrgent } = ruleTraits[rule.action]
   const before = await visitPages({ ...target, ...(isUrgent && { budgetMs: urgentMs, pageMs: urgentMs }) })

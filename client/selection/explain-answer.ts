@@ -39,14 +39,7 @@ export async function explainAnswer(
     throw new Fault('input/invalid', '--client and --country cannot be combined')
   const ask = async (edge: NetworkEdge) => {
     const answer = await callEdge(edge, edgeApi.why, { query: { name, client, country }, timeoutMs })
-    if (country === undefined || answer.client === country) return { edge, answer }
-    throw new Fault(
-      'input/invalid',
-      `${edge.address} runs an earlier release, which cannot explain a country`,
-      {
-        hint: 'Upgrade that edge, or ask another one with --edge.',
-      },
-    )
+    return { edge, answer }
   }
   return await askInTurn(edges, ask).catch(error => {
     throw isFault(error, 'net/unreachable') ? noEdgeAnswers(edges) : error

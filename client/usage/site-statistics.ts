@@ -3,7 +3,6 @@
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { counted } from '../../base/text/counted.ts'
 import { dayMs } from '../../base/time-units.ts'
 import { optionsFile, placementSchema } from '../../edge/sites/function-routes.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
@@ -39,8 +38,6 @@ export interface Traffic {
   readonly pageViews: number
   /** HTML pages sent to crawlers and other programs. */
   readonly botViews: number
-  /** Requests served by release 0.5.0 or earlier, which counted no visitors, page views, bots or blocks. */
-  readonly unclassified: number
 }
 
 export interface DayStatistics extends Traffic {
@@ -174,7 +171,7 @@ export async function siteStatistics(request: StatisticsRequest): Promise<SiteSt
   return askEdges(request, await signGrant(request))
 }
 
-/** Asks the wallet once, unless the edges are of an earlier release. Faults as `siteStatistics`. */
+/** Asks the wallet once. Faults as `siteStatistics`. */
 export async function statisticsOfSites(
   request: Omit<StatisticsRequest, 'name'>,
   names: readonly string[],
@@ -239,7 +236,6 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     ),
     missingEdges,
     notes: [
-      ...valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),
       ...onAssets,
       ...placementNotes(all),
       ...(hidesPaths
@@ -284,7 +280,6 @@ function trafficOf(usage: Usage): Traffic {
     serverErrors: sum('server-errors'),
     pageViews: sum('page-views'),
     botViews: sum('bot-views'),
-    unclassified: Math.max(0, sum('requests') - sum('classified')),
   }
 }
 
@@ -298,18 +293,6 @@ function referrersOf(usage: Usage): Referrer[] {
   return ranked(sumsOf(usage, 'referrer '))
     .slice(0, listedMax)
     .map(([host, pageViews]) => ({ host, pageViews }))
-}
-
-function noteOn(address: string, usage: Usage): string | undefined {
-  const days = [...Map.groupBy(usage, ({ day }) => day)].filter(
-    ([, rows]) => trafficOf(rows).unclassified > 0,
-  )
-  if (days.length === 0) return undefined
-  return (
-    `Until ${days.at(-1)![0]}, ${address} served ${counted(trafficOf(usage).unclassified, 'request')} with release ` +
-    '0.5.0 or earlier. These are missing from visitors, page views, bots and referrers, and blocked ones count as ' +
-    'cache hits and errors.'
-  )
 }
 
 function assetNotes(name: string, usage: Usage): string[] {

@@ -3,7 +3,7 @@
 // The chain names one zone file for each site. A further domain of the site names its file in its own log, and so does
 // a domain that has a log with records. No publication takes the zone of another domain away.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { pairHosts } from '../../base/name-server-pair.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -56,8 +56,7 @@ export interface TargetSite {
 
 interface Claimed {
   readonly claim: ClaimEntry
-  /** Undefined if the edges run an earlier release. */
-  readonly zone: RemoteZone | undefined
+  readonly zone: RemoteZone
 }
 
 export class PublicationTarget {
@@ -118,7 +117,7 @@ export class PublicationTarget {
   }
 
   get usesLog(): boolean {
-    const log = this.#claimed?.zone?.log
+    const log = this.#claimed?.zone.log
     const other = this.#onChain?.zone ?? this.#domain
     const isTaken = other !== this.#domain && (this.#isOfSuffix(other) || this.#displaced !== undefined)
     return !this.#isOfSuffix(this.#domain) && (isTaken || Boolean(log?.hasZone || log?.settings.published))
@@ -134,12 +133,7 @@ export class PublicationTarget {
     this.#claimed = await this.#claimOf(this.#domain)
     const other = this.#onChain?.zone
     if (other !== undefined && other !== this.#domain) this.#displaced = await this.#claimOf(other)
-    this.#served = await servedRecords(
-      this.#domain,
-      this.#claimed?.zone?.log,
-      live,
-      async () => this.#onChain,
-    )
+    this.#served = await servedRecords(this.#domain, this.#claimed?.zone.log, live, async () => this.#onChain)
   }
 
   async #claimOf(domain: string): Promise<Claimed | undefined> {
@@ -154,17 +148,13 @@ export class PublicationTarget {
       for (const text of otherClaimWarnings(others, { name, owner })) this.#site.onWarning(text)
     }
     if (claim === undefined) return undefined
-    const zone = await openZone(chain, claim, live, { claimMs: 30_000 }).catch(error => {
-      if (!isFault(error, 'edge/failed')) throw error
-      return undefined
-    })
-    return { claim, zone }
+    return { claim, zone: await openZone(chain, claim, live, { claimMs: 30_000 }) }
   }
 
   /** Looks at what is served, and throws Fault `input/invalid` if the file has no place. */
   async prepare(wallet: Wallet, replacesRecords: boolean): Promise<void> {
     const { chain, live, name } = this.#site
-    const log = this.#claimed?.zone?.log
+    const log = this.#claimed?.zone.log
     if (log?.hasZone && !replacesRecords) {
       throw new Fault('input/invalid', `${this.#domain} is served from the records of \`inxt domain dns\``, {
         meaning: 'The file would replace them, and their keys would stop working.',
@@ -174,12 +164,12 @@ export class PublicationTarget {
     const writer = this.usesLog ? this.#claimed : this.#displaced
     const mayWrite = async ({ claim }: Claimed): Promise<boolean> =>
       !domainRefusal(await teamOf(chain, claim.owner), wallet.address, { claim, label: name }, Date.now())
-    if ((this.usesLog || this.#displaced) && (writer?.zone === undefined || !(await mayWrite(writer)))) {
+    if ((this.usesLog || this.#displaced) && (writer === undefined || !(await mayWrite(writer)))) {
       throw new Fault(
         'input/invalid',
         `this zone would replace that of ${this.#onChain?.zone ?? this.#domain}`,
         {
-          meaning: 'A second zone needs edges of this version, and domains that this wallet may change.',
+          meaning: 'A second zone needs domains that this wallet may change.',
           hint: `Run \`inxt domain claim DOMAIN ${name}\` first, or use another name for this zone.`,
         },
       )

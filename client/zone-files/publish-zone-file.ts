@@ -169,8 +169,7 @@ async function siteOptions(
   const hosts = siteNames(session, request)
   const { contenthash } = await readName(reader, addresses, session.name)
   const reports = await edgeReports({ edges: session.live })
-  // Edges of release 0.3.0 do not say so, and link all sites.
-  const isLinked = reports.some(({ status }) => status !== undefined && status.linksAllSites !== false)
+  const isLinked = reports.some(({ status }) => status?.linksAllSites)
   const content = isLinked ? cidOf(contenthash) : undefined
   return { hosts, ...(content !== undefined && { content }) }
 }

@@ -64,6 +64,7 @@ test('a claim to a top-level domain shows no certificate problem of the domains 
     'a.secret.cdn.test',
   ]
   const whole = {
+    problems: [],
     chain: {},
     content: { holds: [] },
     domains: { problems: [] },

@@ -52,7 +52,7 @@ export function publicStatus({ ends: _, ...status }: EdgeStatus): EdgeStatus {
   const { problems, chain, sandbox } = status
   return {
     ...status,
-    problems: problems?.map(publicProblem),
+    problems: problems.map(publicProblem),
     chain: { ...chain, obstacle: chain.obstacle && cleaned(chain.obstacle) },
     sandbox: sandbox && { functions: cleaned(sandbox.functions), stores: cleaned(sandbox.stores) },
   }
@@ -74,7 +74,7 @@ export function unauthenticatedStatus(whole: EdgeStatus): EdgeStatus {
     ...status,
     isWithheld: true,
     backup: undefined,
-    problems: status.problems?.map(withoutNames),
+    problems: status.problems.map(withoutNames),
     refused: [],
     // Some counters are named after zones.
     counts: {},

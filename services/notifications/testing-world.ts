@@ -14,6 +14,7 @@ export const problem = (kind: string, subjects?: string[]): EdgeProblem => ({
   kind,
   what: kind,
   hint: '',
+  isFailing: true,
   subjects,
 })
 export const away: Failure = { why: 'no answer', isAnswered: false }

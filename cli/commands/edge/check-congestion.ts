@@ -21,7 +21,7 @@ export async function checkCongestion(
 ): Promise<Checks> {
   if (!status?.members.some(({ rttMs }) => (rttMs.measured ?? 0) >= distantMs)) return notApplicable
   const read = (setting: string) => readFile(join(folder, `tcp_${setting}`), 'utf8').catch(() => '')
-  const hasAddOn = !status.missingAddOns?.includes('tcp')
+  const hasAddOn = !status.missingAddOns.includes('tcp')
   const usable = await read(hasAddOn ? 'allowed_congestion_control' : 'congestion_control')
   if (/\bbbr\b/.test(usable) || (await read('slow_start_after_idle')).trim() === '0') return nothingFound
   if (usable === '') return [notChecked(name, 'the kernel does not list its congestion controls')]

@@ -79,7 +79,7 @@ export async function awaitServing(
     if (tried !== undefined) return warnOfSandbox(tried)
     return printWarning('the edge has not run its test function yet. `sudo inxt doctor` shows the result.')
   }
-  const problem = status?.problems?.find(isFailing)
+  const problem = status?.problems.find(isFailing)
   throw new Fault(
     'net/unreachable',
     problem?.what ??

@@ -25,10 +25,10 @@ export function sandboxRegression(
 
 function regression(before: Health | undefined, now: Health | undefined): string | undefined {
   const isNamed = (health?: Health) => health?.serving.includes(health.address)
-  const known = before?.problems?.filter(isFailing).map(({ kind }) => kind)
+  const known = before?.problems.filter(isFailing).map(({ kind }) => kind)
   return (
     sandboxRegression(before, now) ??
-    now?.problems?.find(one => before && isFailing(one) && !known?.includes(one.kind))?.what ??
+    now?.problems.find(one => before && isFailing(one) && !known?.includes(one.kind))?.what ??
     (isNamed(before) && !isNamed(now) ? 'DNS does not list this edge' : undefined)
   )
 }

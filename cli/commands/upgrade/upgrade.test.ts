@@ -41,6 +41,7 @@ test('an upgraded edge must be steadily as healthy as before', async () => {
     address: 'a',
     serving: ['a'],
     startedAt: 1,
+    problems: [],
     sandbox: { functions: runs, stores: runs },
   }
   const sick = { ...good, serving: [], problems: [{ kind: 'disk', what: 'full', hint: '', isFailing: true }] }

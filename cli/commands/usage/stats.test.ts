@@ -103,7 +103,7 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   await gone.close(0)
   edges.push({ ...edges[0]!, httpPort: gone.port })
   const request = { wallet: signing(owner), edges, name: 'mysite', days: 3, now }
-  const { days, services, missingEdges, notes, edges: counted } = await siteStatistics(request)
+  const { days, services, missingEdges, edges: counted } = await siteStatistics(request)
   const none = {
     requests: 0,
     bytes: 0,
@@ -116,27 +116,24 @@ test('sums the statistics of all edges for the owner, and names edges that canno
     pageViews: 0,
     botViews: 0,
     referrers: [],
-    unclassified: 0,
   }
   assert.deepEqual(days, [
     {
       day: '2026-12-21',
       ...none,
       requests: 10,
-      unclassified: 10,
       bytes: 200,
       cacheHits: 2,
       countries: { DE: 6, AT: 2 },
     },
     { day: '2026-12-22', ...none, countries: {} },
-    { day: '2026-12-23', ...none, requests: 4, unclassified: 4, bytes: 200, cacheHits: 2, countries: {} },
+    { day: '2026-12-23', ...none, requests: 4, bytes: 200, cacheHits: 2, countries: {} },
   ])
   assert.deepEqual(
     counted.map(({ requests }) => requests),
     [7, 7],
   )
   assert.deepEqual(services, [{ service: 'functions', unit: 'cpu-ms', amount: 6 }])
-  assert.match(notes[0]!, /^Until 2026-12-23, 127.0.0.1 served 7 requests with release 0.5.0 or earlier/)
   assert.equal(missingEdges.length, liars.length + 1)
   for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible|the response of/)
   const refused = siteStatistics({ ...request, wallet: signing(stranger), edges: edges.slice(0, 1) })

@@ -73,9 +73,10 @@ function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void
   if (days.every(({ pageViews, botViews }) => pageViews + botViews === 0)) return
   terminal.table(
     ['day (UTC)', 'visitors', 'page views', 'bots', 'referrers'],
-    days.map(({ day, visitors, pageViews, botViews, referrers, unclassified }) => [
+    days.map(({ day, visitors, pageViews, botViews, referrers }) => [
       day,
-      ...[visitors, pageViews].map(count => `${unclassified > 0 ? '≥ ' : ''}${numberText(count)}`),
+      numberText(visitors),
+      numberText(pageViews),
       shareText(botViews, pageViews + botViews),
       referrers
         .slice(0, 3)

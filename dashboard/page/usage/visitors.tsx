@@ -18,18 +18,15 @@ export function Visitors({ statistics: { days, referrers } }: { readonly statist
     <>
       <Card class="wide" title="Visitors" note={method}>
         <Table heads={heads}>
-          {shown.map(({ day, visitors, pageViews, botViews, referrers, unclassified }) => {
-            const atLeast = unclassified > 0 ? '≥ ' : ''
-            return (
-              <tr key={day}>
-                <td>{day}</td>
-                <td class="number">{atLeast + numberText(visitors)}</td>
-                <td class="number">{atLeast + numberText(pageViews)}</td>
-                <td class="number">{shareText(botViews, pageViews + botViews)}</td>
-                <td class="optional text">{referrers[0]?.host}</td>
-              </tr>
-            )
-          })}
+          {shown.map(({ day, visitors, pageViews, botViews, referrers }) => (
+            <tr key={day}>
+              <td>{day}</td>
+              <td class="number">{numberText(visitors)}</td>
+              <td class="number">{numberText(pageViews)}</td>
+              <td class="number">{shareText(botViews, pageViews + botViews)}</td>
+              <td class="optional text">{referrers[0]?.host}</td>
+            </tr>
+          ))}
         </Table>
       </Card>
       <Card class="wide" title="Referrers" note="Page views by the site that linked to the page.">
