@@ -8,8 +8,6 @@ import { printFailedSteps } from '../failed-steps.ts'
 import { isRunnable, shortHelp } from './help.ts'
 import { groupItems } from './options.ts'
 
-const keyRows = 'qwertyuiop asdfghjkl zxcvbnm'
-
 /** Defaults that are false or empty are not worth a mention. */
 function optionDescription({ description, defaultValue }: Option): string {
   const isShown =
@@ -32,22 +30,7 @@ function throwUsageError(text: string, typed: readonly string[]): never {
     throw new Fault('input/invalid', "unknown command 'start'", {
       hint: '`inxt devnet` starts a network on this machine, as `npm start` does.',
     })
-  const [, word, guesses = ''] =
-    /^unknown command '(.*)'(?: \(Did you mean (?:one of )?(.*)\?\))?$/.exec(what) ?? []
-  if (word === undefined) throw new Fault('input/invalid', withoutKeys(what))
-  const close = guesses.split(', ').filter(name => name !== '' && isTypoOf(name, word))
-  const guess =
-    close.length > 0 ? ` (Did you mean ${close.length > 1 ? 'one of ' : ''}${close.join(', ')}?)` : ''
-  throw new Fault('input/invalid', withoutKeys(`unknown command '${word}'${guess}`))
-}
-
-/** Narrows Commander's guesses, which allow three edits. In a short name, even one other letter makes another word. */
-function isTypoOf(name: string, word: string): boolean {
-  const extra = [...name].reduce((rest, letter) => rest.replace(letter, ''), word.toLowerCase())
-  const missing = [...word.toLowerCase()].reduce((rest, letter) => rest.replace(letter, ''), name)
-  const isReplaced = extra.length === 1 && missing.length === 1
-  const isNextKey = isReplaced && (keyRows.includes(extra + missing) || keyRows.includes(missing + extra))
-  return isNextKey || extra.length + missing.length <= 0.4 * name.length
+  throw new Fault('input/invalid', withoutKeys(what))
 }
 
 class Program extends Command {
