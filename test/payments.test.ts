@@ -550,7 +550,7 @@ describe('payments', () => {
     assert.equal((await inxt(...asSigner)).edges[0].trafficWei, `${one / 50n}`)
 
     await using chain = await openChainFor(options)
-    await using statements = await Statements.open(chain, edges[1].wallet)
+    const statements = await Statements.open(chain, edges[1].wallet)
     const [first] = await paidEdges(chain, network.contracts)
     assert.deepEqual((await statements.own(first!)).periods, [])
     await assert.rejects(statements.all(first!), /neither the owner nor the operator key/)

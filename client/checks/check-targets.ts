@@ -53,7 +53,7 @@ export async function checkTargets(source: TargetSource): Promise<Checks> {
       const unread = site === undefined ? [] : unreadFailures(reports)
       return orElse([...targetResults(ofDomains.flat(), isWhole), ...unread], nothingFound)
     }
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const { edges, holder } = channel.wayTo(able)
     const { targets, siteFailures } = await surveyHealth({ wallet: await chain.usedWallet(), edges, holder })
     const isWanted = (one: { site?: string | undefined }): boolean => isWhole || one.site === site

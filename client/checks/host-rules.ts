@@ -16,7 +16,7 @@ export async function checkHostRules(
 ): Promise<Checks> {
   if (edges.length === 0 || !(await signsSilently(chain))) return notApplicable
   try {
-    await using site = await RuleEdges.open({ chain, wallet: await chain.usedWallet(), edges, name })
+    const site = await RuleEdges.open({ chain, wallet: await chain.usedWallet(), edges, name })
     const found = await findOpenHosts({ ...chain, edges }, name, (await site.read()).changes)
     return orElse(
       found.map(({ what, hint }) => warning('rules', what, hint)),

@@ -80,7 +80,7 @@ export async function recipientsOf(chain: OpenChain, domain: string, choice: Adm
     .filter(edge => isListed(admitted, edge) && (choice.trusted?.includes(edge.peerKey) ?? true))
   const keys = edges.map(({ peerKey }) => peerKey)
   // Anybody can register any address, so the key must answer there.
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const addresses = [...new Set(edges.map(({ address }) => address))]
   const proofs = await Promise.all(
     rendezvous(domain, addresses, recipientsMax).map(address =>

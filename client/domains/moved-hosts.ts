@@ -63,7 +63,7 @@ async function protectionOf(session: DomainSession, name: string | undefined): P
   if (name === undefined || (await readRights(chain, name)).isFree) return protectionOfFile()
   // The encrypted channel takes time to load, and most imports move no host.
   const { RuleEdges } = await import('../rules/rule-edges.ts')
-  await using site = await RuleEdges.open({ chain, wallet: await session.wallet(), edges, name })
+  const site = await RuleEdges.open({ chain, wallet: await session.wallet(), edges, name })
   const own = (await site.read()).changes.flatMap(one => (isInForce(one, Date.now()) ? one.rule! : []))
   const inFile = await readLiveProtection(chain, edges, name, site.rights.record.contenthash)
   return { rules: [...own, ...inFile.rules], httpsOnly: false }

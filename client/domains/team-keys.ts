@@ -55,7 +55,7 @@ export function sealForTeam(
 async function fetchKeys(session: DomainSession, { secrets }: KeptKeys): Promise<SecretKey[]> {
   const { log, answering } = session.zone
   const { domain, owner } = log.id
-  await using channel = await PrivateEdges.open(await session.chain())
+  const channel = await PrivateEdges.open(await session.chain())
   // Edges refuse this grant if the clock is an hour off, which could cut a waiting period short.
   const terms = { name: allSites, root: zoneKeysRoot, untilAt: Date.now() + grantLifeMsMax }
   const authorization = await signedGrant(await session.wallet(), { ...terms, holder: channel.holder })

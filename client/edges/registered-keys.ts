@@ -25,7 +25,7 @@ export class RegisteredKeys {
   /** Asks the edges at `addresses` to prove their keys, because anybody can register any address. Faults: chain/*. */
   static async read(chain: OpenChain, addresses: readonly string[]): Promise<RegisteredKeys> {
     const edges = await withoutAbandoned(await provenEdges(chain))
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const proofs = await inBatches(addresses, async address => {
       const proof = await channel.prove({ address }).catch(withoutFault)
       return [address, proof && keyOfPeer(proof.peer)] as const

@@ -152,7 +152,7 @@ async function change(
   const create = expiresAt === 0 && request.create
   if (create) await requireCreatable(chain, wallet.address, name, create)
   else await requireRight(chain, wallet.address, 'secrets', name)
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const copies = copiesNeeded(live.length, request.copies)
   const trust = await planTrust(chain, request, name)
   const changes = await changesFor()

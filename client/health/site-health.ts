@@ -38,7 +38,7 @@ export async function sitesHealthOn(
   wallet: Signer & { readonly address: string },
   edges: readonly EdgeEndpoint[],
 ): Promise<SitesHealth> {
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const { edge, ...found } = await surveyHealth({ wallet, ...channel.wayTo(edges) })
   const { targets } = found
   const withoutOrigin = targets.filter(({ kind, affectsVisitors }) => kind === 'origin' && affectsVisitors)

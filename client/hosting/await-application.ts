@@ -100,7 +100,7 @@ async function readLog(name: string, options: SessionOptions) {
   const { edges } = options.network
   await using chain = await openChainOf(options, edges)
   const wallet = await chain.openWallet()
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const way = channel.wayTo(edges)
   return await openFunctionLog({ ...way, wallet, name, now: Date.now, onMissing() {} })()
 }

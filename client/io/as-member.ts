@@ -16,7 +16,7 @@ type WayTo = (edge: EdgeEndpoint) => Way
 /** One grant serves a whole command. */
 const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
 
-/** Sends the grant from now on, without waiting for a refusal. `edges` must stay open as long as the chain. */
+/** Sends the grant from now on, without waiting for a refusal. */
 export function actAsMember(chain: OpenChain, wallet: Wallet, edges: Promise<PrivateEdges>): void {
   const way = edges.then(opened => signWay(wallet, opened))
   // The error is thrown later, if the channel is used.
@@ -42,7 +42,7 @@ export async function wayWithGrant(chain: OpenChain, edge: EdgeEndpoint): Promis
 async function openWay(chain: OpenChain): Promise<WayTo | undefined> {
   const wallet = await chain.usedWallet().catch(withoutFault)
   if (wallet === undefined) return undefined
-  return signWay(wallet, chain.stack.use(await PrivateEdges.open(chain)))
+  return signWay(wallet, await PrivateEdges.open(chain))
 }
 
 async function signWay(wallet: Wallet, edges: PrivateEdges): Promise<WayTo | undefined> {

@@ -87,7 +87,7 @@ export async function withAccess<T>(
     throw new Fault('content/missing', `${label} is a static site, and has no stored data`)
   }
   await requireTrust(chain, { ...request, edges: undefined }, label)
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   return await use(await openValueAccess(chain, channel, edges, label))
 }
 

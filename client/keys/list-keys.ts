@@ -182,7 +182,7 @@ async function withUses(
 }
 
 async function usesAtEdges({ chain, wallet }: KeySession, warnings: string[]): Promise<Map<string, number>> {
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const way = channel.wayTo(await edgesInRegistry(chain))
   const onMissing = (address: string, why: string): void =>
     void warnings.push(`a key may have been used later at ${address}: ${why}`)

@@ -92,7 +92,7 @@ async function redisEdges(
   admitted: readonly NetworkEdge[],
   keys: readonly string[] | undefined,
 ): Promise<RedisEdge[]> {
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const ask = async (edge: NetworkEdge): Promise<RedisEdge | undefined> => {
     const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 10_000 })
     return port ? { ...(await channel.prove({ ...edge, keys })), address: edge.address, port } : undefined

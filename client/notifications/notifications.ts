@@ -83,7 +83,7 @@ async function askAnEdge(
     throw new Fault('input/invalid', 'only private networks send notifications', {
       hint: 'Run `inxt doctor` from a timer to watch your sites and your account. For an edge, use Prometheus.',
     })
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const terms = { name: allSites, root: notificationsRoot, untilAt: Date.now() + grantMs }
   const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
   const edges = await edgesInRegistry(chain)

@@ -34,7 +34,7 @@ export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposa
   const { network } = request
   const chain = stack.use(await openChainOf(request, network.edges))
   const wallet = await chain.openWallet()
-  const channel = stack.use(await PrivateEdges.open(chain))
+  const channel = await PrivateEdges.open(chain)
   return { wallet, ...channel.wayTo(network.edges) }
 }
 

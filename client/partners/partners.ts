@@ -355,7 +355,7 @@ async function withEdgesOf<T>(
     throw new Fault('input/invalid', 'only private networks have partners', {
       hint: 'In an open network, the edges of other operators serve your sites already.',
     })
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
   const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
   const edges = await edgesInRegistry(chain)

@@ -28,7 +28,7 @@ export async function coverUsage(account: OwnerAccount, named?: readonly string[
     })
   const all = await paidEdges(chain, account.state.contracts)
   const edges = (named ?? (await refusingEntries(account))).map(text => requireEdge(all, text))
-  await using statements = await Statements.open(chain, wallet)
+  const statements = await Statements.open(chain, wallet)
   const { now, periodS } = statements.time
   const caps = await inBatches(edges, async edge => {
     const { periods, standing } = await statements.own(edge)

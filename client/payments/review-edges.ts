@@ -52,7 +52,7 @@ export async function reviewEdges(account: OwnerAccount, wallet: Wallet, factor:
   account.state.contracts.requireTerms()
   const { chain } = account
   const { payer, terms, funds } = account.state
-  await using statements = await Statements.open(chain, wallet)
+  const statements = await Statements.open(chain, wallet)
   const { now, periodS } = statements.time
   const [all, bills] = await Promise.all([
     paidEdges(chain, statements.contracts),

@@ -31,7 +31,7 @@ type Page = ResponseOf<typeof paymentApi.statement>
 
 const pagesMax = 100
 
-export class Statements implements AsyncDisposable {
+export class Statements {
   readonly contracts: PaymentContracts
   readonly time: BillingTime
   readonly #channel: PrivateEdges
@@ -41,11 +41,9 @@ export class Statements implements AsyncDisposable {
   static async open(chain: OpenChain, wallet: Pick<Wallet, 'address' | 'sign'>): Promise<Statements> {
     const contracts = new PaymentContracts(chain)
     const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
-    await using stack = new AsyncDisposableStack()
-    const channel = stack.use(await PrivateEdges.open(chain))
+    const channel = await PrivateEdges.open(chain)
     const account = wallet.address.toLowerCase()
     const signature = await wallet.sign(statementText(channel.holder.network, channel.holder.key))
-    stack.move()
     return new Statements(contracts, time, channel, {
       account,
       authorization: `INXT ${account} ${signature}`,
@@ -75,10 +73,6 @@ export class Statements implements AsyncDisposable {
   async all(edge: PaidEdge): Promise<Statement[]> {
     const byPayer = Map.groupBy(await this.#periods(edge, true), ({ payer }) => payer)
     return inBatches([...byPayer], ([payer, periods]) => this.#withStanding(edge, payer, periods))
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#channel[Symbol.asyncDispose]()
   }
 
   async #withStanding({ entry }: PaidEdge, payer: string, periods: readonly PeriodUse[]): Promise<Statement> {

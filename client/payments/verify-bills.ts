@@ -109,7 +109,7 @@ async function listBills(
 
 /** Checks the bills that the wallet's account got, and those that its edges sent. */
 async function verifyBills(request: BillsRequest, chain: OpenChain, wallet: Wallet): Promise<VerifiedBill[]> {
-  await using statements = await Statements.open(chain, wallet)
+  const statements = await Statements.open(chain, wallet)
   const account = wallet.address.toLowerCase()
   const isOwn = (edge?: PaidEdge): boolean => [edge?.owner, edge?.operatorKey].includes(account)
   const read = async (edge: PaidEdge) => (isOwn(edge) ? statements.all(edge) : [await statements.own(edge)])

@@ -77,7 +77,7 @@ export async function purgeSite(request: PurgeRequest): Promise<Purged> {
   const { edges } = request.network
   await using chain = await openChainOf(request, edges)
   const key = await createPurgeKey(chain, await chain.openWallet(), name, Date.now() + ownKeyMs)
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   // The first edge to prove its key is alive, and probably the nearest.
   const first = await Promise.any(edges.map(edge => channel.prove(edge).then(() => edge))).catch(
     () => undefined,

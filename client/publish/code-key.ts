@@ -30,7 +30,7 @@ export function sendCodeKey(
   return session.steps.step('the edges of the site have the key of its code', async () => {
     const { zonehash } = await readName(chain.reader, chain.addresses, name)
     const { edges, keys, isOpen } = await admittedEdges(chain, session.monitor.live(), name, cidOf(zonehash))
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const whenRegistered = registrationWaiter(session.monitor, name)
     const send = async ({ addresses: [address = ''], httpPort }: RegisteredEdge): Promise<void> => {
       const { peer } = await channel.prove({ address, keys })

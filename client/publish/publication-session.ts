@@ -161,13 +161,8 @@ function withPromptsAfter(work: Promise<unknown> | undefined, options: SessionOp
   }
 }
 
-/** The channel is closed with the chain. */
 function openChannelOnce(chain: OpenChain): () => Promise<PrivateEdges> {
   let opening: Promise<PrivateEdges> | undefined
-  chain.stack.defer(async () => {
-    const channel = await opening?.catch(withoutFault)
-    await channel?.[Symbol.asyncDispose]()
-  })
   return () => (opening ??= PrivateEdges.open(chain))
 }
 

@@ -73,7 +73,7 @@ export async function readProtectedPaths(
 /** An edge without the public route shows the rules only to a wallet that may read them. */
 async function readFromRules(edges: readonly NetworkEdge[], name: string, chain: OpenChain) {
   if ((await readRights(chain, name)).isFree) return []
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const terms = { name, root: logsRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
   const call = {
     params: { name },

@@ -62,12 +62,12 @@ export async function withRuleEdges<T>(
   const name = await siteOf(request)
   return withWallet(request, async (chain, wallet) => {
     await requireRight(chain, wallet.address, right, name)
-    await using edges = await RuleEdges.open({ chain, wallet, name, edges: request.network.edges })
+    const edges = await RuleEdges.open({ chain, wallet, name, edges: request.network.edges })
     return await use(edges, name, chain)
   })
 }
 
-export class RuleEdges implements AsyncDisposable {
+export class RuleEdges {
   readonly rights: SiteRights
   readonly isPrivate: boolean
   readonly #site: RuleSite
@@ -289,9 +289,5 @@ export class RuleEdges implements AsyncDisposable {
   #grant(root: string): Promise<string> {
     const { wallet, name } = this.#site
     return signedGrant(wallet, { name, root, untilAt: Date.now() + grantMs, holder: this.#channel.holder })
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#channel[Symbol.asyncDispose]()
   }
 }

@@ -28,7 +28,7 @@ export async function planRemovedPages(
     const isPrivate = chain.addresses.builtIn !== undefined
     if (!isPrivate && openWallet !== undefined) return []
     const wallet = await chain.openWallet()
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     // A key for deployments may lack the right to statistics.
     const root = isPrivate ? smokeTestRoot + formatCid(next.root) : statisticsRoot
     const terms = { name: label, root, untilAt: Date.now() + grantMs, holder: channel.holder }

@@ -197,7 +197,7 @@ async function activity(chain: OpenChain, roster: Roster, { subject, limit }: Hi
   }
   const askAll = async () => {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const terms = {
       name: allSites,
       root: activityRoot,
@@ -225,7 +225,7 @@ async function activity(chain: OpenChain, roster: Roster, { subject, limit }: Hi
 async function secretChanges(chain: OpenChain, roster: Roster, name: string): Promise<Part> {
   try {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const terms = { name, root: secretsRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
     const request = { params: { name }, authorization: await signedGrant(wallet, terms), timeoutMs }
     const { secrets } = await askInTurn(edges, edge =>
@@ -251,7 +251,7 @@ async function secretChanges(chain: OpenChain, roster: Roster, name: string): Pr
 async function ruleChanges(chain: OpenChain, name: string): Promise<Part> {
   try {
     const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
-    await using site = await RuleEdges.open({ chain, wallet, edges, name })
+    const site = await RuleEdges.open({ chain, wallet, edges, name })
     return { changes: ruleHistory(name, (await site.read()).changes, site.rights.nameOf), gaps: [] }
   } catch (error) {
     if (!isFault(error)) throw error

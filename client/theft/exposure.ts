@@ -104,7 +104,7 @@ export async function readSecrets(
 ) {
   if (sites.length === 0) return []
   const { PrivateEdges } = await import('../io/private-edges.ts')
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const answering = parseEdgeUrls(chain.rpc.url)[0]!.address
   const edges = (await edgesInRegistry(chain))
     .filter(({ address }) => address !== server.address)

@@ -123,7 +123,7 @@ async function revoke(chain: OpenChain, wallet: Wallet, { id, key }: ListedInvit
 
 /** Adds the kinds of authority that the edges use to `authorities`. */
 async function openEdges(chain: OpenChain, wallet: Wallet, authorities: Set<string>): Promise<AskAllEdges> {
-  const channel = chain.stack.use(await PrivateEdges.open(chain))
+  const channel = await PrivateEdges.open(chain)
   const edges = (await edgesInRegistry(chain)).map(edge => channel.encrypted(edge))
   return async body => {
     const terms = { name: allSites, root: tlsKeysRoot, untilAt: Date.now() + grantMs, holder: channel.holder }

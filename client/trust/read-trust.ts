@@ -33,7 +33,7 @@ export async function readTrust(
 ): Promise<Trust | undefined> {
   const rights = await readRights(chain, name)
   if (rights.isFree) return undefined
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const network = networkIdOf(chain.addresses)
   const answers: Answer[] = []
   let unknown: Fault | undefined

@@ -40,7 +40,7 @@ export async function storeTrust(
     // An edge that ignores the list would go on changing its own copy of the data.
     await requireLists(inherited, name)
   }
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const terms = { owner: owner.toLowerCase(), edges: [...keys], at: timeAfter([before?.at ?? 0], Date.now()) }
   const text = trustText(channel.holder.network, name, terms)
   const [by, signature] = [wallet.address.toLowerCase(), await wallet.sign(text)]

@@ -73,7 +73,7 @@ export class PaymentActions {
     const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
     const edge = { ...own, ...(await contracts.entryOf(own.peerKey, own.owner)), address: own.addresses[0]! }
     contracts.requireTerms()
-    await using statements = await Statements.open(chain, wallet)
+    const statements = await Statements.open(chain, wallet)
     const read = async (): Promise<Unpaid & { charges: readonly Charge[] }> => {
       const all = await statements.all(edge)
       const dues = all.map(({ payer, periods, standing }) => dueOf(payer, periods, standing, time))

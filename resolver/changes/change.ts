@@ -24,14 +24,14 @@ const address = v.pipe(v.string(), v.check(isIpAddress))
 const ttlS = v.pipe(wholeNumber, v.maxValue(2 ** 31 - 1))
 
 /** Release 0.9.0 demands this form of `check`, and refuses a whole change for any other. */
-export const earlierCheckPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
+export const basicCheckPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
 
 const signedEntry = v.object({
   ttlS,
   /** In zone file syntax, with absolute names. */
   data: v.string(),
   weight: v.optional(v.pipe(wholeNumber, v.maxValue(65_535))),
-  check: v.optional(v.pipe(v.string(), v.regex(earlierCheckPattern))),
+  check: v.optional(v.pipe(v.string(), v.regex(basicCheckPattern))),
   /** Replaces `check`, which then has the nearest form that its pattern allows. */
   fullCheck: v.optional(v.pipe(text(checkLengthMax), v.regex(/^[ -~]+$/))),
   isBackup: v.optional(v.literal(true)),
@@ -222,7 +222,7 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
     : change
 }
 
-const hasNewCheck = ({ check }: Entry): boolean => check !== undefined && !earlierCheckPattern.test(check)
+const hasNewCheck = ({ check }: Entry): boolean => check !== undefined && !basicCheckPattern.test(check)
 
 /** Returns a write in the form in which it is signed. */
 export function signedWrite(write: Write): object {

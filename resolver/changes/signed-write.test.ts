@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { earlierCheckPattern, readChange, signedWrite } from './change.ts'
+import { basicCheckPattern, readChange, signedWrite } from './change.ts'
 
 test('a new kind of check is signed in a form that release 0.5.0 can read too', () => {
   const checks = ['http:80/up', 'https:443/up status=200', 'udp:53']
@@ -11,6 +11,6 @@ test('a new kind of check is signed in a form that release 0.5.0 can read too', 
     ({ check }: { check?: string }) => check,
   )
   assert.deepEqual(earlier, ['http:80/up', 'tcp:443', undefined])
-  assert.ok(earlier.every(check => check === undefined || earlierCheckPattern.test(check)))
+  assert.ok(earlier.every(check => check === undefined || basicCheckPattern.test(check)))
   assert.deepEqual(readChange({ body, signature: '' }).writes[0]!.after, after)
 })

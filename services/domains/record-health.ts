@@ -2,7 +2,7 @@
 
 import { readCheck } from '../../base/health-checks/check-definition.ts'
 import type { BuiltZone } from '../../resolver/changes/build-served-zone.ts'
-import { earlierCheckPattern } from '../../resolver/changes/change.ts'
+import { basicCheckPattern } from '../../resolver/changes/change.ts'
 import type { CheckedServer, Server } from '../../resolver/changes/surroundings.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import { checkOfServer, type ServerAccess, sharingProbes } from '../health/server-target.ts'
@@ -52,7 +52,7 @@ export class RecordHealth {
       about: { kind: 'record', site, domain, name: host, target: address, check: text },
       group: `record ${host} ${address.includes(':')}`,
       hasUncheckedSpare,
-      observerKey: earlierCheckPattern.test(text) ? `${address} ${text}` : undefined,
+      observerKey: basicCheckPattern.test(text) ? `${address} ${text}` : undefined,
       ...checkOfServer(asked, check, this.#access),
     }
     return [target]

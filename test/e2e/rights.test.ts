@@ -88,7 +88,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     const ask = () => ran('dig', ['+short', '-p', `${dnsPort}`, `@${address}`, 'shop.test', 'SOA'])
     await until('shop.test is served', 120_000, async () => (await ask()).stdout || undefined)
     const chain = stack.use(await openChainFor({ data: network.edges[0]!.data }))
-    place = { network, chain, cid, channel: stack.use(await PrivateEdges.open(chain)) }
+    place = { network, chain, cid, channel: await PrivateEdges.open(chain) }
   })
 
   const verdictOf = (caller: Caller, right: Right): string => (caller.has(right) ? 'allowed' : 'refused')

@@ -109,7 +109,7 @@ async function migrateSite(
     for (const one of databases) onNote(`the database ${one.name} gets its migrations from the edges`)
     return
   }
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const access = await remoteDatabases(await openValueAccess(chain, channel, edges, name), isPreview).catch(
     error => {
       if (!isFault(error) || error.code.startsWith('wallet/')) throw error
