@@ -64,7 +64,7 @@ export async function withMachine<T>(
     })
   await using chain = await openChainOf(request, network.edges)
   const wallet = await chain.openWallet()
-  await using channel = await PrivateEdges.open(chain)
+  const channel = await PrivateEdges.open(chain)
   const { edges, holder } = channel.wayTo([found])
   const edge = edges[0]!
   const sign: MachineAccess['sign'] = async fields => {

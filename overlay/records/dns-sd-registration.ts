@@ -23,7 +23,7 @@ const between = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max))
 
 /** The checks without options. */
-export const earlierServiceCheckPattern = /^(none|tcp|udp|http:\/[!-~]{0,200})$/
+export const basicServiceCheckPattern = /^(none|tcp|udp|http:\/[!-~]{0,200})$/
 
 const schema = v.object({
   /** People see this name of the instance. It has 1 to 63 bytes of UTF-8. */
@@ -161,7 +161,7 @@ export function encodeText(strings: readonly Uint8Array[]): string {
 }
 
 function isCheck(text: string): boolean {
-  return earlierServiceCheckPattern.test(text) || (/^[ -~]+$/.test(text) && readCheck(text) !== undefined)
+  return basicServiceCheckPattern.test(text) || (/^[ -~]+$/.test(text) && readCheck(text) !== undefined)
 }
 
 function isNetwork(text: string): boolean {

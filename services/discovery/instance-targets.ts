@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto'
 import { readCheck } from '../../base/health-checks/check-definition.ts'
 import { failing, healthy, notChecked } from '../../base/health-checks/check-results.ts'
-import { earlierServiceCheckPattern } from '../../overlay/records/dns-sd-registration.ts'
+import { basicServiceCheckPattern } from '../../overlay/records/dns-sd-registration.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
 import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
 import type { Target, Verdict } from '../health/target.ts'
@@ -97,7 +97,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
     hasUncheckedSpare,
     given: isTied && !carrier ? notChecked('its edge is offline') : verdictOfMachine(instance, access),
     // Release 0.9.0 demands this key, because all edges must choose the same observers.
-    observerKey: earlierServiceCheckPattern.test(instance.check) ? id : undefined,
+    observerKey: basicServiceCheckPattern.test(instance.check) ? id : undefined,
     ...checkOfServer(server, readCheck(instance.check) ?? { protocol: 'tcp' }, access),
   }
 }
