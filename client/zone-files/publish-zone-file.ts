@@ -4,11 +4,11 @@
 // has to be done.
 
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { fileLimits, readTextFile, readWholeFile, writeWhole } from '../../base/io/file.ts'
+import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -259,22 +259,18 @@ async function sign(
   target: PublicationTarget,
 ): Promise<SignedZone> {
   const zone = zoneName(request, session)
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-edges-'))
-  try {
-    const { edges: given, places = true, out, bundle, ...rest } = request
-    const files = filesOf(request)
-    const edges = join(folder, 'edges.json')
-    if (places) await writeFile(edges, await edgesToSign(session, given, target, session.onWarning))
-    const admitted =
-      files.places === undefined
-        ? { hosts: [] }
-        : { edges, bundle: files.places, ...(await siteOptions(session, request)) }
-    return await session.steps.step(`sign ${zone}`, () =>
-      signNextVersion({ ...rest, ...admitted, zone, out: files.zone }, served),
-    )
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  await using folder = await temporaryFolder('inxt-edges-')
+  const { edges: given, places = true, out, bundle, ...rest } = request
+  const files = filesOf(request)
+  const edges = join(folder.path, 'edges.json')
+  if (places) await writeFile(edges, await edgesToSign(session, given, target, session.onWarning))
+  const admitted =
+    files.places === undefined
+      ? { hosts: [] }
+      : { edges, bundle: files.places, ...(await siteOptions(session, request)) }
+  return await session.steps.step(`sign ${zone}`, () =>
+    signNextVersion({ ...rest, ...admitted, zone, out: files.zone }, served),
+  )
 }
 
 /** Returns the text of a file of edges, with the present addresses of those that the owner admits. */

@@ -6,6 +6,7 @@
 
 import type { Duplex } from 'node:stream'
 import { Fault, type FaultCode, faultCodes } from '../../base/fault.ts'
+import { readExactly } from '../../base/io/read-exactly.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 
 export interface ChannelMessage {
@@ -69,30 +70,4 @@ export function faultIn({ payload }: ChannelMessage, host: string): Fault {
     // A malformed error is reported like an unknown one.
   }
   return new Fault('net/unreachable', `${host} answered with an unknown error`)
-}
-
-async function readExactly(stream: Duplex, bytes: number): Promise<Buffer> {
-  const parts: Buffer[] = []
-  for (let missing = bytes; missing > 0; ) {
-    const part: Buffer | null = stream.read(Math.min(missing, stream.readableLength) || undefined)
-    if (part === null) await nextEvent(stream)
-    else {
-      if (part.length > missing) stream.unshift(part.subarray(missing))
-      parts.push(part.subarray(0, missing))
-      missing -= part.length
-    }
-  }
-  return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
-}
-
-function nextEvent(stream: Duplex): Promise<void> {
-  if (stream.readableEnded || stream.destroyed)
-    throw stream.errored ?? new Error('the peer closed the stream')
-  return new Promise(resolve => {
-    const wake = (): void => {
-      stream.off('readable', wake).off('end', wake).off('close', wake)
-      resolve()
-    }
-    stream.on('readable', wake).on('end', wake).on('close', wake)
-  })
 }
