@@ -83,8 +83,8 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
       decodeProvider(value).provider === publisher ? undefined : 'not-its-own',
   },
   /**
-   * `name/<labels from the top>` holds the registry entry of a name with its proof. A key with dots is not stored, but it
-   * is no reason to ban its sender.
+   * `name/<labels from the top>` holds the registry entry of a name with its proof. A key with dots is not stored,
+   * but it is no reason to ban its sender.
    */
   name: {
     keyPattern: /^[a-z0-9.-]{1,180}(\/[a-z0-9-]{1,63}){0,90}$/,

@@ -24,7 +24,8 @@ curl http://192.0.2.1/inxt/status
 
 - Bodies are JSON unless a media type is stated. Times are milliseconds since 1970 unless another unit is stated.
 - Later versions add fields and keep the present ones. Ignore the fields that you do not know.
-- An error has a status of 400 or more, and the fields \`code\`, \`what\`, \`meaning\` and \`hint\`. [Errors](errors.md)
+- An error has a status of 400 or more, and the fields \`code\`, \`what\`, \`meaning\` and \`hint\`, and sometimes
+  \`details\` for INXT's own commands. [Errors](errors.md)
   lists the codes.
 - A rate limit applies to each IPv4 address or IPv6 network of callers. Above it, the status is 429.
 - The routes for pages are also below \`/.well-known/inxt/\` of every site, in place of \`/inxt/\`.
