@@ -1,6 +1,7 @@
 // The steps that convert a data folder, in order. README.md has their rules.
 
 import { copyChainLines } from './copy-chain-lines.ts'
+import { discardCaches } from './discard-caches.ts'
 import { keepDefaults } from './keep-defaults.ts'
 import { mergeStatements } from './merge-statements.ts'
 import type { Migration } from './migration.ts'
@@ -11,4 +12,5 @@ export const migrations: readonly Migration[] = [
   keepDefaults,
   mergeStatements,
   copyChainLines,
+  discardCaches,
 ]

@@ -50,7 +50,7 @@ async function defaultsOf(
   if (format === 2 || storeBytes > databaseBytes)
     kept['functions.databaseBytesMax'] = Math.max(databaseBytes, storeBytes)
   if (isNew) return kept
-  // Up to 0.7.0, these did not shrink with the machine. Lower ones would drop restore points and the copies of partners.
+  // Up to 0.7.0, these did not shrink with the machine. Lower ones would drop restore points and partners' copies.
   const today = privateDefaults(await measureMachine(folder))
   for (const name of ['store.bytesMax', 'functions.diskBytesMax', 'functions.storeBytesMax'] as const)
     if (today[name]! < settingDefinitions[name].default) kept[name] = settingDefinitions[name].default

@@ -77,7 +77,7 @@ export class Tenures {
     return this.#options.lastOwnerOf(label)
   }
 
-  /** Gives the data that an earlier release stored under bare labels to their present owners, at the first start. */
+  /** Gives the data under bare labels to their present owners. No migration can, because only the chain knows them. */
   adopt(storedKeys: () => Iterable<string>): void {
     for (const label of this.#isMigrating ? storedKeys() : []) {
       const owner = labelOfTenure(label) === label ? this.ownerOf(label) : undefined

@@ -63,9 +63,9 @@ const rebuildable = [
   'chosen-addresses.json',
   'epoch.json',
   'format.json',
-  'peer-features.json',
   // The copy from before an upgrade needs these, which migrations/ converts
   'earlier-release.json',
+  'peer-features.json',
   'newer-rules.json',
   'device-previews.json',
   'certificates',

@@ -60,12 +60,13 @@ for (const version of releasesWith('data.tar.gz'))
         )
       })
 
-    test('the folder is converted, and only releases up to 0.5.0 keep origins unchecked', async () => {
+    test('the folder and its settings are converted, and only releases up to 0.5.0 keep origins unchecked', async () => {
       const data = join(network.folder, 'edge')
       assert.deepEqual(await readFormatMark(data), {
         version: folderFormat,
         writtenBy: programVersion().version,
       })
+      assert.match(await readFile(join(data, 'edge.json'), 'utf8'), /"dns.rrl.slip": 3/)
       const kept = JSON.parse(await readFile(join(data, 'kept-defaults.json'), 'utf8'))
       assert.equal(kept['origin.defaultCheck'], ['0.4.0', '0.5.0'].includes(version) ? 'off' : undefined)
     })

@@ -30,16 +30,25 @@ export const needsEngine = (line: string): boolean => line.startsWith('kv ')
 
 export type ReleasedNetwork = Awaited<ReturnType<typeof openReleasedNetwork>>
 
-/** `engine` is the setting `redis.engine`, and `path` the PATH of the edge. */
+interface Options {
+  /** The setting `redis.engine`. */
+  readonly engine: 'auto' | 'off'
+  /** The PATH of the edge. */
+  readonly path?: string
+  readonly beforeStart?: (folder: string, run: sample.RunCommand) => Promise<void>
+}
+
 export async function openReleasedNetwork(
   version: string,
-  { engine, path = process.env['PATH'] }: { readonly engine: 'auto' | 'off'; readonly path?: string },
+  { engine, path = process.env['PATH'], beforeStart }: Options,
   stack: AsyncDisposableStack,
 ) {
   const folder = await temporaryFolder('released', stack)
   unpack(version, folder)
   const config = join(folder, 'edge', 'edge.json')
-  writeFileSync(config, withSettings(readFileSync(config, 'utf8'), { 'redis.engine': engine }))
+  // Every recorded release has accepted this former name.
+  const added = { 'redis.engine': engine, 'dns.slip': 3 }
+  writeFileSync(config, withSettings(readFileSync(config, 'utf8'), added))
   const recorded = (file: RecordedFile) =>
     JSON.parse(readRecorded(version, file).replaceAll(sample.folderMark, folder))
   const { recordedAt, token } = recorded('release.json')
@@ -61,6 +70,7 @@ export async function openReleasedNetwork(
     stopSignal: 'SIGTERM',
   } as const
   const start = async () => stack.use(await resumePrivateEdge(join(folder, 'edge'), launch))
+  await beforeStart?.(folder, run)
   let edge = await start()
 
   /** Runs some of the recorded commands again, and returns what their output has lost. */

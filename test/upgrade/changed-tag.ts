@@ -8,14 +8,16 @@ import { join } from 'node:path'
 import { upgradePaths } from '../../cli/commands/upgrade/upgrade-note.ts'
 import { projectRoot as present, until } from '../harness/processes.ts'
 import { loadPage } from '../harness/visitor.ts'
-import { dropHandshakes } from '../installation/releases.ts'
+import { dropHandshakes, raiseVersion } from '../installation/releases.ts'
 import { Servers, serverAt, suffix } from './servers.ts'
 import { beginStage } from './visitors.ts'
 
 const address = serverAt(1)
 const create = `network create --domain ${suffix} --authority local`
 
-export async function changeTag(earlier: string, stack: AsyncDisposableStack): Promise<void> {
+/** The present release is the earlier one here, because the data format must stay the same. */
+export async function changeTag(stack: AsyncDisposableStack): Promise<void> {
+  const earlier = present
   beginStage('the earlier release creates a network')
   const servers = await openNetwork(earlier, stack)
   const ada = await servers.publisher('ada', [address])
@@ -32,17 +34,19 @@ export async function changeTag(earlier: string, stack: AsyncDisposableStack): P
   await servers.startEdge(earlier, address, create)
   await ada.changeSite(earlier, 'after-failure')
 
-  beginStage('the present release passes, although an origin is dead')
+  beginStage('the next release passes, although an origin is dead')
+  const next = copyRelease(servers, 'next')
+  raiseVersion(next)
   await ada.command(earlier, `proxy gone http://${serverAt(3)} --yes`)
-  const upgraded = await servers.startEdge(present, address, create)
+  const upgraded = await servers.startEdge(next, address, create)
   await upgraded.printed(/is saved.*passed its smoke test.*was upgraded from inxt/s)
   assert.doesNotMatch(upgraded.output(), /Nothing was changed/)
-  await ada.changeSite(present, 'upgraded')
-  await ada.command(present, 'rule add shop block --path /closed/* --yes')
-  const restarted = await servers.startEdge(present, address, create)
+  await ada.changeSite(next, 'upgraded')
+  await ada.command(next, 'rule add shop block --path /closed/* --yes')
+  const restarted = await servers.startEdge(next, address, create)
   await restarted.printed(/Nothing was changed/)
 
-  beginStage('the earlier release has the data and the rules of the present one')
+  beginStage('the earlier release has the data and the rules of the next one')
   await servers.startEdge(earlier, address, create)
   assert.equal((await visit('/closed/page')).status, 403)
   assert.equal(`${(await visit('/state')).body}`, 'upgraded 6 6')
@@ -64,6 +68,8 @@ export async function changeTagWithConversion(earlier: string, stack: AsyncDispo
 
   beginStage('a full disk prevents the conversion')
   await servers.stopAll()
+  // Such a release notes itself in the folder, refuses newer data, and has the command that goes back.
+  const canRestore = existsSync(upgradePaths(data).note)
   const stores = readFileSync(join(data, 'stores.sqlite'))
   const filler = join(data, 'blocks', 'filler')
   assert.throws(() => execFileSync('dd', ['if=/dev/zero', `of=${filler}`, 'bs=1M'], { stdio: 'ignore' }))
@@ -75,7 +81,7 @@ export async function changeTagWithConversion(earlier: string, stack: AsyncDispo
   const broken = releaseWithoutHttps(servers)
   await failsToStart(servers, broken, /Its data was converted.*inxt edge restore --before-upgrade/s)
   const upgraded = await servers.startEdge(present, address, create)
-  await upgraded.printed(/data is converted.*was upgraded from inxt 0\.4\.0 or earlier/s)
+  await upgraded.printed(/data is converted.*was upgraded from inxt /s)
   assert.doesNotMatch(upgraded.output(), /Nothing was changed|is saved/)
   await showsWord()
 
@@ -85,7 +91,8 @@ export async function changeTagWithConversion(earlier: string, stack: AsyncDispo
   rmSync(join(data, 'lock'))
   await servers.refuses(present, address, restore, /an edge is running/)
   await servers.stopAll()
-  const { newerData } = await servers.inxt(present, address, restore)
+  if (canRestore) await failsToStart(servers, earlier, /cannot open the newer data/)
+  const { newerData } = await servers.inxt(canRestore ? earlier : present, address, restore)
   assert.ok(existsSync(join(newerData, 'stores.sqlite')) && !existsSync(upgradePaths(data).saved))
   await servers.startEdge(earlier, address, create)
   await showsWord()
@@ -119,11 +126,16 @@ async function openNetwork(earlier: string, stack: AsyncDisposableStack, diskSiz
   return servers
 }
 
-function releaseWithoutHttps({ folder }: Servers): string {
-  const release = join(folder, 'without-https')
+function copyRelease({ folder }: Servers, name: string): string {
+  const release = join(folder, name)
   for (const path of ['dist', 'package.json', 'cli/inxt.mjs'])
     cpSync(join(present, path), join(release, path), { recursive: true })
   symlinkSync(join(present, 'node_modules'), join(release, 'node_modules'))
+  return release
+}
+
+function releaseWithoutHttps(servers: Servers): string {
+  const release = copyRelease(servers, 'without-https')
   dropHandshakes(release)
   return release
 }

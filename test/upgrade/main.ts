@@ -22,13 +22,19 @@ const { values } = parseArgs({
 const parts = [
   { name: 'open network', from: values.from, run: upgradeOpenNetwork },
   { name: 'private network', from: values.from, run: upgradePrivateNetwork },
-  { name: 'changed tag', from: values.from, run: changeTag },
+  { name: 'changed tag and format', from: values.from, run: changeTagWithConversion },
   { name: 'going back', from: previousRelease, run: goBackAndReturn },
   { name: 'changed tag and format', from: oldFormat.commit, run: changeTagWithConversion },
 ].filter(({ name }) => new RegExp(values.only).test(name))
-assert.ok(parts.length > 0, '--only matches none of open, private, conversion, tag and back.')
+const changesTag = new RegExp(values.only).test('changed tag')
+assert.ok(parts.length > 0 || changesTag, '--only matches none of open, private, conversion, tag and back.')
 
 describe('an upgrade', () => {
+  if (changesTag)
+    test('changed tag', async () => {
+      await using stack = new AsyncDisposableStack()
+      await changeTag(stack)
+    })
   for (const { name, from, run } of parts)
     test(`${name} of ${from}`, async () => {
       await using stack = new AsyncDisposableStack()

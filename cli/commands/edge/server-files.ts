@@ -18,6 +18,7 @@ import { writeOwnEdgeFile } from '../../../client/server/own-edge-file.ts'
 import { service } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
+import { convertSettings } from '../../../migrations/settings-file.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { type DerivedSettings, lastChoiceName } from './derive-settings.ts'
 import { writeSettings } from './settings-file.ts'
@@ -46,7 +47,11 @@ export async function writeServerFiles(
   faucet?: string,
 ): Promise<boolean> {
   const before = await readOptionalText(config)
-  if (text !== before) await writeSettings(config, text)
+  if (text !== before)
+    await writeSettings(config, text).catch(error => {
+      // A container must also start with a read-only file that has former names. Its edge logs them.
+      if (before === undefined || convertSettings(before)?.text !== text) throw error
+    })
   if (config === service.config) await writeOwnEdgeFile(ownEdgeOf(settings))
   await update(join(data, lastChoiceName), jsonText(last))
   const hasNewProfile = await update(

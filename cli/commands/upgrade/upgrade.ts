@@ -163,7 +163,6 @@ async function upgradeService(
   // The operator of an open network's edge cannot upgrade the others.
   if (before?.chain.sequencer !== undefined && !isEarlierRelease(release.version))
     await requireCurrentPeers(own, before.address)
-  // Only releases after 0.5.0 leave a note.
   const note = await readNote(service.data)
   // The last backup that an earlier release can restore must outlast the next upgrade.
   const backUpTo = async (folder: string): Promise<string> => {

@@ -1,6 +1,6 @@
 // The folder of the saved cache, and the manifest that makes its files valid (decision 0100).
 //
-//   blocks/half/response-cache.json      the manifest, where every earlier release deletes it at its start
+//   blocks/half/response-cache.json      the manifest
 //   inxt-response-cache/<generation>/
 //     created                            an empty file, whose inode distinguishes this folder from a copy
 //     purges.json                        the purges that the records reflect (services/proxy/purge-history.ts)
