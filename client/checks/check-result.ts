@@ -13,7 +13,7 @@ export interface CheckResult {
   readonly affects?: Affected
   /** Address of the edge that reports the problem, in the checks of a network. */
   readonly edge?: string
-  /** Set with `warning` if the check could not be made. Released clients know only three states. */
+  /** Set with `warning` if the check could not be made. */
   readonly isUnchecked?: true
 }
 

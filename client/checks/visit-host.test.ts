@@ -24,11 +24,6 @@ test('an edge is blamed for a page only if another one serves it', () => {
     assert.match(hintsFor(...statuses), /^(Check the origin[^.]*\. `inxt logs SITE` shows its errors\.)+$/)
 })
 
-test('an edge of release 0.8.0 reports lost files in the text of its page', () => {
-  const body = Buffer.from('<dd>the cause</dd><dd>No reachable provider has this content.</dd>')
-  assert.equal(answerOf({ failure: 'server-error', status: 502, headers: {}, body }).lacksFiles, true)
-})
-
 test('lost files are not blamed on an origin', () => {
   const hintFor = (code: FaultCode): string => {
     const headers = { 'x-inxt-error': code }

@@ -33,7 +33,7 @@ export async function nameServersToEnter(
   return nameServersOf(claim, edges, { suffix, isTrusted, admitted })
 }
 
-/** Edges of an earlier release have no lists. */
+/** Empty if no edge reports a list. */
 async function trustedBy(chain: OpenChain, { site }: ClaimEntry): Promise<readonly string[]> {
   const [label, { readTrust }] = await Promise.all([labelOf(chain, site), import('../trust/read-trust.ts')])
   return label === undefined

@@ -95,7 +95,7 @@ function blocksOf(files: ReadonlyMap<string, Entry>, folders: readonly string[] 
 }
 
 interface Cache {
-  /** Files of the first release have no root. */
+  /** Absent without a cache. */
   readonly root?: string
   readonly folders?: readonly string[]
   readonly files: ReadonlyMap<string, Entry>

@@ -17,7 +17,7 @@ import { knownHistory } from './version-history.ts'
 
 export interface Receipts {
   readonly receipts: readonly Receipt[]
-  /** Addresses of edges that signed no receipt: unreachable, late, refusing, or running the first release. */
+  /** Addresses of edges that signed no receipt: unreachable, late or refusing. */
   readonly withoutReceipt: readonly string[]
   /** Addresses of edges whose operators refuse the site. */
   readonly refusedBy: readonly string[]

@@ -57,8 +57,6 @@ export interface PageOptions {
 /** An edge needs up to `origin.connectMs` to report a silent origin. */
 export const pageMs = 15_000
 const defaultConnectMs = 10_000
-/** Edges of release 0.8.0 send no error code with this page. */
-const earlierMissingText = '<dd>No reachable provider has this content.</dd>'
 const entities: Record<string, string> = {
   '&amp;': '&',
   '&ndash;': '–',
@@ -142,8 +140,7 @@ export function answerOf({ failure, status, headers, body, error }: PageVisit, t
   const about =
     location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headerOf(headers, 'content-type')
   const code = headerOf(headers, errorCodeField)
-  const lacksFiles =
-    status === 502 && (code ? code === 'content/missing' : `${body}`.includes(earlierMissingText))
+  const lacksFiles = status === 502 && code === 'content/missing'
   return {
     status,
     about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),

@@ -95,7 +95,7 @@ export const objectsApi = defineRoutes({
     body: 'application/octet-stream',
     bytesMax: headBytesMax + putBytesMax,
     response: v.object({
-      hasMetadata: about(v.optional(v.boolean()), 'Missing if the edge stores only `contentType`.'),
+      hasMetadata: about(v.optional(v.boolean()), 'Always true.'),
     }),
   },
   delete: {
