@@ -40,14 +40,6 @@ export const clientSettings = {
     description: 'Number of client networks whose area is cached, about 200 bytes each.',
     advice: 'Raise it if more networks than this use the edge within a few minutes.',
   },
-  'clients.lookupsPerS': {
-    default: 10,
-    unit: 'count',
-    min: 0,
-    max: 1000,
-    description: 'Has no effect, because no client network is looked up at other edges.',
-    advice: 'Remove it from your settings.',
-  },
   'clients.cacheTtlMs': {
     default: 1_800_000,
     unit: 'ms',
@@ -71,13 +63,5 @@ export const clientSettings = {
     max: 4096,
     description: 'Maximum number of areas whose round trip is sent to other edges; 0 sends none.',
     advice: 'The areas with the most client networks are chosen. Each takes about 20 bytes.',
-  },
-  'clients.samplesMin': {
-    default: 8,
-    unit: 'count',
-    min: 1,
-    max: 10_000,
-    description: 'Has no effect, because no client network is published.',
-    advice: 'Remove it from your settings.',
   },
 } as const satisfies Record<string, SettingDefinition>

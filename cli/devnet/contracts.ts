@@ -1,8 +1,8 @@
 // The contracts of a devnet, and the funds of its accounts: INXT for rent and stakes, ether for gas.
 //
 // anvil gives ether to its first ten accounts; the operators of further edges get theirs here. A folder keeps its
-// contracts for as long as its chain has them, also those of an earlier release. If the chain is gone, new ones are
-// created, and the terminal says what was lost.
+// contracts for as long as its chain has them. If the chain is gone, new ones are created, and the terminal says
+// what was lost.
 
 import { isFault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'

@@ -31,9 +31,6 @@ export type ActionEvent =
   | { readonly wallet: WalletRequest }
   | { readonly warning: string }
   | { readonly lines: readonly object[] }
-  // Standard output and standard error, only from `POST /do/command`.
-  | { readonly output: string }
-  | { readonly note: string }
   | { readonly result: unknown }
   | {
       readonly error: {

@@ -32,8 +32,6 @@ export interface EdgeFigures {
   readonly deniedSites: number
   /** The names of the refused sites. There are fewer than `deniedSites` if the edge did not list them all. */
   readonly deniedLabels: readonly string[]
-  /** Sites that keep returning server errors. Monitored only in private networks. */
-  readonly brokenSites: readonly string[]
   readonly closedPorts: readonly string[]
   /** Whether the edge is excluded from DNS because it sent other edges wrong data. */
   readonly isExcluded: boolean
@@ -121,7 +119,6 @@ function figuresOf(status: EdgeStatus, isPrivate: boolean): Omit<EdgeFigures, 'd
     sites: content.holds.length,
     certificates: status.certificates.held,
     deniedSites: content.deniedSites ?? 0,
-    brokenSites: status.problems?.find(({ kind }) => kind === 'errors')?.subjects ?? [],
     closedPorts,
     isExcluded,
     content: { blocks: content.blocks, bytes: content.bytes, bytesMax: content.bytesMax },

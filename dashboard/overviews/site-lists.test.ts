@@ -14,15 +14,15 @@ import { AccountSites, publicationTimes } from './site-pages.ts'
 
 const hashOf = (byte: string): string => `0xe30101701220${byte.repeat(32)}`
 
-/** The chain lists the methods that it was asked for. An edge of release 0.3.0 lacks one of them. */
-function countingChain({ addresses, edges: [edge] }: TestNetwork, lacking?: string) {
+/** The chain lists the methods that it was asked for. */
+function countingChain({ addresses, edges: [edge] }: TestNetwork) {
   const methods: string[] = []
   const { rpc: own } = edge!
   const rpc: Rpc = {
     ...own,
     async request(method, params) {
       methods.push(method)
-      return own.request(method === lacking ? 'inxt_unknown' : method, params)
+      return own.request(method, params)
     },
     async call(method, params) {
       methods.push(method)
@@ -64,7 +64,7 @@ test('the lists of sites take no request for each site, before and after a conve
   assert.deepEqual(methods, [latestLogsMethod, latestLogsMethod])
 })
 
-test('the newest events give the records and times of the contract, as an edge of release 0.3.0 does', async () => {
+test('the newest events give the records and times of the contract', async () => {
   await using network = await TestNetwork.found()
   const edge = network.edges[0]!
   const [wallet, guest] = await Promise.all([edge.wallet(), edge.wallet(newPrivateKey())])
@@ -82,16 +82,15 @@ test('the newest events give the records and times of the contract, as an edge o
   await new NameTransactions({ wallet: guest, addresses }).setContenthash('given', '0x')
 
   const labels = ['given', 'free', 'changed', 'empty']
-  for (const { chain } of [countingChain(network), countingChain(network, latestLogsMethod)]) {
-    for (const [i, found] of (await readNames(chain, labels)).entries())
-      assert.partialDeepStrictEqual(found, {
-        label: labels[i],
-        ...(await readName(wallet, addresses, labels[i]!)),
-      })
-    const timeOf = async (label: string) => (await siteHistory(chain, label, 1))[0]!.at
-    assert.deepEqual(await publicationTimes(chain, labels), {
-      given: await timeOf('given'),
-      changed: await timeOf('changed'),
+  const { chain } = countingChain(network)
+  for (const [i, found] of (await readNames(chain, labels)).entries())
+    assert.partialDeepStrictEqual(found, {
+      label: labels[i],
+      ...(await readName(wallet, addresses, labels[i]!)),
     })
-  }
+  const timeOf = async (label: string) => (await siteHistory(chain, label, 1))[0]!.at
+  assert.deepEqual(await publicationTimes(chain, labels), {
+    given: await timeOf('given'),
+    changed: await timeOf('changed'),
+  })
 })

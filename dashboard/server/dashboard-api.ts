@@ -3,9 +3,7 @@
 //   GET /                          the page; its other files have their names
 //   GET /network                   the edges in short
 //   GET /why?name=&client=         which edges DNS names for a client
-//   GET /site?name=                the versions of a site, and who stores the live one
-//   GET /sites?owner=              the sites that an account has a right to
-//   GET /site-page?owner=&search=&first=&top=  a page of them, with those in `top` first;
+//   GET /site-page?owner=&search=&first=&top=  a page of an account's sites, with those in `top` first
 //   GET /own-site?owner=&name=     one of them
 //   GET /publications?names=       when each of these sites was last published
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
@@ -39,8 +37,8 @@ import { VisitorRoutes } from './visitor-api.ts'
 export type { Dashboard }
 
 const signInPaths = ['/sign-in/text', '/sign-in', '/do/join', '/wallet', '/sign-out']
-/** Routes that use the wallet of this machine, or take a private key. */
-const localSignInPaths = ['/local-wallet', '/sign-in/local', '/sign-in/member']
+/** Routes that use the wallet of this machine. */
+const localSignInPaths = ['/local-wallet', '/sign-in/local']
 const localPaths = [...localSignInPaths, '/account', '/spending.csv', '/earnings']
 /** Routes whose answers every edge gives to unauthenticated clients too. */
 const publicPaths = ['/network', '/why']
@@ -54,19 +52,13 @@ export function createDashboard(
   const payments = new PaymentAnswers(options)
   const visitor = new VisitorRoutes(findNetwork, options, network, () => payments.forget())
 
-  type Read = (
-    parameters: Readonly<Record<string, string>>,
-    now: number,
-    request: IngressRequest,
-  ) => Promise<unknown>
+  type Read = (parameters: Readonly<Record<string, string>>, now: number) => Promise<unknown>
   const reads: Readonly<Record<string, Read>> = {
     '/network': async (_, now) => ({
       ...(await network.edges(now)),
       ...(options.devnet && { isDevnet: true }),
     }),
     '/why': parameters => network.why(parameters),
-    '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.readerOf(request)),
-    '/sites': ({ owner = '' }) => network.sitesOf(owner),
     '/site-page': ({ owner = '', search = '', first = '', top = '' }) =>
       network.sitePage(owner, search, first, top.split(',')),
     '/own-site': ({ owner = '', name = '' }) => network.ownSite(owner, name),
@@ -100,7 +92,7 @@ export function createDashboard(
     if (method === 'GET' || method === 'HEAD') {
       const file = await fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file
-      if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now, request))
+      if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now))
       if (pathname === '/spending.csv') {
         const { spending } = await payments.account(parameters['address'])
         const type = ['Content-Type', 'text/csv; charset=utf-8'] as const

@@ -10,17 +10,12 @@ import { addDeviceCall } from '../../registry-contract/built-in/add-device.ts'
 import { type Invitation, parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { invitationAddress, Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
 import { newLinkHint } from '../../registry-contract/names/devices.ts'
-import type { UnlockedWallet } from './local-wallet.ts'
 
 const guestSchema = v.object({
   invitation: v.optional(v.pipe(v.string(), v.trim()), ''),
   name: v.optional(v.pipe(v.string(), v.trim(), v.maxBytes(64, 'must have at most 64 bytes')), ''),
-})
-const keySchema = v.object({
-  privateKey: v.pipe(v.string(), v.regex(/^0x(?!0{64}|f{31})[0-9a-f]{64}$/, 'must be the key of a member')),
 })
 const hint = 'Ask an administrator for an invitation.'
 
@@ -70,11 +65,4 @@ export async function joinAsGuest(
   if (invitation.isForDevice) await wallet.send(addDeviceCall(invitation, address, name))
   else await members.join(wallet, invitation, 'publisher', name)
   return address
-}
-
-/** Callers of release 0.4.0 send the key itself. Faults as `joinAsGuest`. */
-export async function openMemberKey(options: NetworkOptions, fields: unknown): Promise<UnlockedWallet> {
-  const key = parse(keySchema, fields, 'input/invalid', 'the request')
-  const openWallet: OpenWallet = (rpc, chainId) => createWallet({ rpc, chainId, key })
-  return { address: await joinAsGuest(options, openWallet, fields), openWallet }
 }

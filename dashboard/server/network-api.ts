@@ -10,7 +10,7 @@ import { ownClaims } from '../../client/domains/held-claim.ts'
 import { hostRecords } from '../../client/domains/host-records.ts'
 import { nameServersToEnter } from '../../client/domains/name-servers.ts'
 import { liveEdges } from '../../client/edges/status.ts'
-import { type OwnSite, ownSites } from '../../client/names/own-sites.ts'
+import type { OwnSite } from '../../client/names/own-sites.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import {
@@ -99,13 +99,6 @@ export class NetworkAnswers {
       previews: await withSizes(edges, previews, chain),
       holders: holders.map(({ address }) => address),
     }
-  }
-
-  /** Release 0.2.0 has this list. The page uses `sitePage`. */
-  async sitesOf(owner: string): Promise<(OwnSite & Pick<ListedSite, 'url'>)[]> {
-    const account = requireAddress(owner, 'an address')
-    await using chain = await openNetworkChain(this.#options)
-    return await this.#withUrls(await ownSites(chain, account))
   }
 
   async sitePage(

@@ -17,13 +17,11 @@ export function dialogWith(page: Page) {
 }
 
 const wei = v.pipe(v.string(), v.regex(/^\d{1,78}$/))
-const shownCost = v.optional(v.object({ rentWei: wei, gasWei: wei }))
+const shownCost = v.object({ rentWei: wei, gasWei: wei })
 
 /** Returns the `confirm` of a publication whose plan the page has shown. Fault input/invalid. */
 export function confirmShownCost(page: Page, field: unknown): ConfirmCost {
   const shown = parse(shownCost, field, 'input/invalid', 'the shown cost')
-  // Callers of release 0.3.0 send no cost, and answer no question.
-  if (shown === undefined) return async () => {}
   const amounts = { rentWei: BigInt(shown.rentWei), gasWei: BigInt(shown.gasWei) }
   return cost => askIfAboveShown(cost, amounts, dialogWith(page))
 }

@@ -28,7 +28,7 @@ export async function siteKeyName(chain: OpenChain, label: string, visitor: stri
   return keyNameOf(host, holder, changes)
 }
 
-/** The first owner has the key that commands and release 0.2.0 use. Accounts are in lower case. */
+/** The first owner has the key that commands use. Accounts are in lower case. */
 export function keyNameOf(host: string, owner: string, changes: readonly NameChange[]): string {
   const owners = changes.flatMap(change => {
     if (change.event === 'NameTransferred') return [change.from, change.to]

@@ -25,10 +25,9 @@ const pathMax = 1000
 /** Backslash and colon are path and drive separators on Windows only. */
 const unsafe = process.platform === 'win32' ? /[\\\0:]/ : /\0/
 
-/** The page of release 0.2.0 sends no id. */
 export interface FolderKey {
   readonly account: string
-  readonly id?: unknown
+  readonly id: unknown
   /** Whether this is the machine's own account, which shares the secret of its commands. */
   readonly isLocal?: boolean | undefined
 }
@@ -130,7 +129,7 @@ export class ReceivedFolders implements AsyncDisposable {
 
   #requireFolder({ account, id }: FolderKey): Folder {
     const folder = this.#folders.get(account)
-    if (folder !== undefined && (id === undefined || id === basename(folder.path))) return folder
+    if (folder !== undefined && id === basename(folder.path)) return folder
     const what = folder ? 'You have sent another folder since.' : 'There is no folder to publish.'
     throw new Fault('input/invalid', what, { hint: 'Choose the folder again.' })
   }

@@ -3,7 +3,7 @@
 
 import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { readAs } from '../../base/io/key-proofs.ts'
 import { deniedByTeam, readRights } from '../../client/access/rights.ts'
 import type { GateOptions } from '../../client/gate/gate.ts'
@@ -30,7 +30,7 @@ import { type Fields, keyOf } from './action-context.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
 import { findLocalWallet, type UnlockedWallet, unlockWallet } from './local-wallet.ts'
-import { joinAsGuest, openMemberKey, requireInvitation } from './member-key.ts'
+import { joinAsGuest, requireInvitation } from './member-key.ts'
 import { readMembership } from './membership.ts'
 import type { NetworkAnswers } from './network-api.ts'
 import { ownEdges, serversOf } from './own-servers.ts'
@@ -43,7 +43,7 @@ const jsonBytesMax = 100_000
 const actionBytesMax = 8 * 1024 * 1024
 const changesShown = 200
 
-/** A request that only reads cannot ask the wallet in a browser, and so reads without authentication. */
+/** An action that only reads does not ask the wallet in a browser, and so reads without authentication. */
 const noWallet: OpenWallet = () => Promise.reject(new Fault('wallet/refused', 'no key has signed in'))
 
 function requireUploader(rights: TeamRights | null): void {
@@ -97,14 +97,6 @@ export class VisitorRoutes implements AsyncDisposable {
     return this.#isPrivate ? this.#signIn.viewOf(fieldValue(fields, 'authorization'), receivedAt) : undefined
   }
 
-  /** Returns the key with which a request reads what a team keeps private. */
-  async readerOf({ fields, receivedAt }: IngressRequest): Promise<OpenWallet> {
-    const visitor = await this.#signIn
-      .memberOf(fieldValue(fields, 'authorization'), receivedAt)
-      .catch(withoutFault)
-    return visitor?.openWallet ?? noWallet
-  }
-
   /** Faults as the actions, and `wallet/refused` without a sign-in. */
   async answer(request: IngressRequest, { pathname, searchParams }: URL): Promise<IngressResponse> {
     const { method, fields, receivedAt: now, body } = request
@@ -152,8 +144,6 @@ export class VisitorRoutes implements AsyncDisposable {
         await this.#signIn.requireNotRemoved(unlocked.address, now)
         return json(200, this.#signIn.admit({ ...unlocked, isLocal: true }, now))
       }
-      case 'POST /sign-in/member':
-        return json(200, this.#signIn.admit(await openMemberKey(this.#options, await sent()), now))
       case 'GET /visitor':
         return json(200, await this.#visitor(await signedIn(), await rights(sharedMs)))
       case 'GET /rights':
@@ -176,8 +166,6 @@ export class VisitorRoutes implements AsyncDisposable {
         const { address } = this.#signIn.visitorOf(authorization, now)
         return json(200, this.#requests.answer((await sent()) as unknown as WalletAnswer, address))
       }
-      case 'POST /plan':
-        return json(200, await this.#plan(await signedIn(), await sent()))
     }
     const name = pathname.replace(/^\/do\//, '')
     if (method !== 'POST' || !Object.hasOwn(this.#actions, name))

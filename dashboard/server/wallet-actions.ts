@@ -1,34 +1,20 @@
 // What the page does with the wallet of its visitor: run an operation, publish the folder that it has sent, pay, claim.
 // The work is done here, by the same functions as the commands; the wallet in the browser only signs.
-//
-// `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
-import { PrivateEdges } from '../../client/io/private-edges.ts'
 import { createSteps, type OnProgress } from '../../client/operations/progress.ts'
 import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
-import { requireVersion } from '../../client/publish/find-version.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
-import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
-import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
-import { siteStatistics } from '../../client/usage/site-statistics.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
-import {
-  claimCall,
-  claimOf,
-  requireDomain,
-} from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
-import { runCommand } from './earlier-releases/run-command.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'
 import { PaymentActions } from './payment-actions.ts'
 import { runOperation } from './run-operation.ts'
@@ -36,11 +22,8 @@ import { siteKeyName } from './site-key-name.ts'
 
 export type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
 
-const statisticsDays = 30
-
 export const actions: Readonly<Record<string, Action>> = {
   operation: runOperation,
-  command: runCommand,
 
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
@@ -67,30 +50,6 @@ export const actions: Readonly<Record<string, Action>> = {
       return { url: openable(context, links)[0], cid, expiresAt }
     }),
 
-  /** The version is an earlier one or a preview. */
-  async 'make-live'(context, { name, version }) {
-    const request = {
-      ...sessionOf(context),
-      name: await siteLabel(textOf(name)),
-      root: requireVersion(textOf(version)),
-    }
-    // Edges apply the migrations of a preview when it has gone live.
-    const { root, urls } = await switchVersion(request, { isReturn: true })
-    return { root, urls: openable(context, urls) }
-  },
-
-  async statistics(context, { name }) {
-    const { network, page } = context
-    await using chain = await openNetworkChain(context.options, walletOf(context))
-    const site = await siteLabel(textOf(name))
-    await using channel = await PrivateEdges.open(chain)
-    const way = channel.wayTo(network.edges)
-    const request = { ...way, wallet: await chain.openWallet(), name: site }
-    return await createSteps(page.onProgress).step('the edges report the requests of the site', () =>
-      siteStatistics({ ...request, days: statisticsDays, now: Date.now() }),
-    )
-  },
-
   deposit: (context, { amount }) =>
     changeAccount(context, account => account.deposit(requireAmount(textOf(amount)))),
 
@@ -115,17 +74,6 @@ export const actions: Readonly<Record<string, Action>> = {
 
   'claim-earnings': (context, { edge }) =>
     withPayments(context, payments => payments.earnings(textOf(edge), true)),
-
-  async 'claim-domain'(context, { domain: typed, name }) {
-    const domain = requireDomain(textOf(typed))
-    const label = await siteLabel(textOf(name))
-    requireForeign(domain, context.network.suffix)
-    await using chain = await openNetworkChain(context.options, walletOf(context))
-    const call = claimCall(chain.addresses, claimOf(chain.addresses, domain, context.visitor.address, label))
-    const wallet = await chain.openWallet()
-    await createSteps(context.page.onProgress).step(`claim ${domain} for ${label}`, () => wallet.send(call))
-    return { domain }
-  },
 }
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
@@ -164,8 +112,15 @@ async function withFolder(
   return context.folders.use({ account, id, isLocal }, async sent => {
     const onProgress: OnProgress = event =>
       context.page.onProgress({ ...event, title: event.title.replace(sent.folder, 'the files') })
+    const { ask, onWarning } = dialogWith(context.page)
     const request = {
-      ...sessionOf(context, shownCost),
+      network: context.network,
+      openWallet: walletOf(context),
+      confirm: confirmShownCost(context.page, shownCost),
+      ask,
+      askFirst: ask,
+      askToAllow: ask,
+      onWarning,
       onProgress,
       name,
       ...sent,
@@ -189,16 +144,4 @@ async function siteKeyOf(context: ActionContext, name: string): Promise<SiteKey>
   if (visitor.isLocal) return readSiteKey(`${name}.${network.suffix}`, undefined)
   await using chain = await openNetworkChain(options, walletOf(context))
   return await readSiteKey(await siteKeyName(chain, name, visitor.address), undefined)
-}
-
-function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions {
-  const { ask, onWarning } = dialogWith(context.page)
-  return {
-    network: context.network,
-    onProgress: context.page.onProgress,
-    openWallet: walletOf(context),
-    confirm: confirmShownCost(context.page, shownCost),
-    // Callers of earlier releases send no cost, and would never answer.
-    ...(shownCost !== undefined && { ask, askFirst: ask, askToAllow: ask, onWarning }),
-  }
 }

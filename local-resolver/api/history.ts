@@ -67,7 +67,7 @@ export const historyRoutes = defineRoutes({
     query: v.object({ days: v.optional(numberParameter(1, 90), '1') }),
     response: v.object({
       days: v.array(dayCounts),
-      steps: v.optional(v.array(stepCounts)),
+      steps: v.array(stepCounts),
       allowed: v.array(counted),
       blocked: v.array(counted),
       clients: v.array(v.object({ ...counted.entries, label, device: v.optional(deviceName) })),

@@ -92,7 +92,7 @@ export const ruleRoutes = defineRoutes({
     }),
     response: v.object({
       pausedUntil: about(v.nullable(v.number()), 'The end of this pause.'),
-      pauses: about(v.optional(v.array(pause)), 'All running pauses.'),
+      pauses: about(v.array(pause), 'All running pauses.'),
     }),
   },
   services: {

@@ -47,38 +47,31 @@ const resolverStatus = v.object({
     v.array(v.object({ server: v.string(), ms: v.nullable(v.number()), failures: v.number() })),
     'The servers that were queried last. `ms` is null for a server that has never answered.',
   ),
-  forwarders: v.optional(forwarderReports),
+  forwarders: forwarderReports,
   lists: listStates,
   logIn,
   problem: about(v.nullable(v.string()), 'The reason why names cannot be looked up now.'),
   clientProblems: about(
-    v.optional(texts),
+    texts,
     'Clients and local records without effect, and the clients that were refused or limited in the last hour.',
   ),
-  route: v.optional(
-    v.object({
-      kind: about(v.string(), '`recursion`, `forwarder`, `fallback`, `router`, `unvalidated` or `none`.'),
-      text: about(v.string(), 'How names are resolved, and why.'),
-      offersLogIn: v.boolean(),
-      localDomains: v.array(v.object({ domain: v.string(), servers: texts })),
-    }),
-  ),
-  ...v.partial(ruleStatus).entries,
-  configuration: v.optional(
-    v.object({
-      file: v.string(),
-      problem: about(v.nullable(v.string()), 'The reason why the file is not in effect.'),
-      addressProblems: about(
-        v.optional(texts),
-        'Why addresses of the settings are left out until they work.',
-      ),
-      isPending: about(v.optional(v.boolean()), 'The file has changed, and is read when it is complete.'),
-      digest: about(v.optional(v.string()), 'A hash of the settings of the file that are in effect.'),
-      queryLog: v.string(),
-      isLogFixed: about(v.boolean(), 'An option sets the level of the log, so the file cannot.'),
-    }),
-  ),
-  access: v.optional(v.object({ isAdmitted: v.boolean(), hasPassword: v.boolean() })),
+  route: v.object({
+    kind: about(v.string(), '`recursion`, `forwarder`, `fallback`, `router`, `unvalidated` or `none`.'),
+    text: about(v.string(), 'How names are resolved, and why.'),
+    offersLogIn: v.boolean(),
+    localDomains: v.array(v.object({ domain: v.string(), servers: texts })),
+  }),
+  ...ruleStatus.entries,
+  configuration: v.object({
+    file: v.string(),
+    problem: about(v.nullable(v.string()), 'The reason why the file is not in effect.'),
+    addressProblems: about(texts, 'Why addresses of the settings are left out until they work.'),
+    isPending: about(v.optional(v.boolean()), 'The file has changed, and is read when it is complete.'),
+    digest: about(v.string(), 'A hash of the settings of the file that are in effect.'),
+    queryLog: v.string(),
+    isLogFixed: about(v.boolean(), 'An option sets the level of the log, so the file cannot.'),
+  }),
+  access: v.object({ isAdmitted: v.boolean(), hasPassword: v.boolean() }),
   network: v.nullable(
     v.object({
       suffix: v.string(),

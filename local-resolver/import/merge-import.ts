@@ -313,15 +313,10 @@ class Merge {
   }
 
   #records(): Pick<Settings, 'localRecords' | 'hosts'> {
-    const marked = new Map(
-      this.#imported.localRecords?.map(line => [
-        line,
-        namesWithPublicRecords([line + publicMark]).size > 0 ? line + publicMark : line,
-      ]),
+    const imported = [...new Set(this.#imported.localRecords)].map(line =>
+      namesWithPublicRecords([line + publicMark]).size > 0 ? line + publicMark : line,
     )
-    // An import by release 0.6.0 wrote the same lines without the mark.
-    const before = (this.#before.localRecords ?? []).map(line => marked.get(line) ?? line)
-    const imported = [...marked.values()]
+    const before = this.#before.localRecords ?? []
     const isHostsLine = (line: string): boolean => isIpAddress(line.trim().split(/\s/)[0]!)
     const namesOf = (line: string): string[] => {
       const words = line

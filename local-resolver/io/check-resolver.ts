@@ -50,7 +50,7 @@ export async function checkResolver(
 }
 
 function checkSettings({ configuration, lists }: Pick<ResolverStatus, 'configuration' | 'lists'>): Checks {
-  const { problem, addressProblems = [] } = configuration ?? {}
+  const { problem, addressProblems } = configuration
   const stays = 'The last working settings stay in force until you correct this.'
   const retried = 'The resolver works without it, and uses it as soon as it can.'
   const results = [

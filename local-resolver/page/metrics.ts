@@ -70,7 +70,7 @@ function rowsOf(resolver: LocalResolver): Row[] {
     [
       'inxt_resolver_configuration_failing',
       '1 while the configuration file is not applied',
-      Number(typeof configuration?.problem === 'string'),
+      Number(typeof configuration.problem === 'string'),
     ],
     ['process_resident_memory_bytes', 'Resident memory', process.memoryUsage.rss()],
     ['process_cpu_seconds_total', 'User and system CPU time', (user + system) / 1e6],

@@ -40,10 +40,10 @@ function withoutNames<Status extends Omit<ResolverStatus, 'access'>>(status: Sta
     forwarders: [],
     clientProblems: [],
     lists: [],
-    pauses: status.pauses?.filter(({ client }) => client === undefined),
+    pauses: status.pauses.filter(({ client }) => client === undefined),
     runningSchedules: [],
     serviceProblem: null,
-    configuration: configuration && {
+    configuration: {
       ...configuration,
       file: '',
       problem: configuration.problem && withheldProblem,

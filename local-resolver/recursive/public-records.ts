@@ -6,7 +6,7 @@ import { createBlockedNames } from '../filter/blocked-names.ts'
 import { readHosts } from '../filter/parse-block-lists.ts'
 import { routerDomains } from './local-domains.ts'
 
-/** Ends such a line. It is a comment, so that release 0.6.0 can still read the configuration. */
+/** Ends such a line. It is a comment, so that the line stays valid in a hosts file. */
 export const publicMark = ' # keep public records'
 
 /** Leaves out the names that cannot exist in the public DNS. */

@@ -12,6 +12,8 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
+import type { SiteOverview } from '../../dashboard/overviews/network-overview.ts'
+import { lastEventOf, type SignedIn, startAction } from '../dashboard-actions.ts'
 import {
   confirm,
   errorCodeOf,
@@ -88,18 +90,17 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   const textAt = async (site: string, path = '/'): Promise<string> =>
     (await fetchSite(edge, `${site}.cdn.test`, path)).body.toString()
 
-  /** Requests past the page cannot ask it for signatures, so they sign in as callers of release 0.4.0 do. */
-  async function tokenOf(page: Page): Promise<string> {
-    const privateKey = await page.evaluate("sessionStorage['inxt-key']")
-    if (privateKey === undefined) return page.evaluate("sessionStorage['inxt-token']")
-    const response = await send(undefined, 'POST', '/sign-in/member', JSON.stringify({ privateKey }))
-    return ((await response.json()) as { token: string }).token
-  }
+  const signInOf = (page: Page): Promise<SignedIn> =>
+    page.evaluate("({ token: sessionStorage['inxt-token'], key: sessionStorage['inxt-key'] })")
+
+  /** Starts an action past the page, as its visitor. */
+  const act = async (page: Page, name: string, fields: object) =>
+    startAction(page.url(), await signInOf(page), name, fields)
 
   const refusalOf = async (
     page: Page,
     request: Parameters<typeof errorCodeOf>[2],
-  ): Promise<string | undefined> => errorCodeOf(page.url(), await tokenOf(page), request)
+  ): Promise<string | undefined> => errorCodeOf(page.url(), await signInOf(page), request)
 
   const click = (name: string) => owner.getByRole('button', { name, exact: true }).click()
   const statusAt = async (path: string, headers = {}): Promise<number> =>
@@ -746,18 +747,17 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const link = new URL((await viewer.locator('a[href*="inxt-preview="]').first().getAttribute('href'))!)
     assert.equal((await fetchSite(edge, link.hostname, `/${link.search}`)).body.toString(), 'draft of shop')
     await inspect(viewer, 'versions')
-    const previewsOf = async (name: string, page: Page): Promise<number> =>
-      JSON.parse(await (await send(page, 'GET', `/site?name=${name}`)).text()).previews.length
-    assert.equal(await previewsOf('other', owner), 1)
-    assert.match(await (await send(undefined, 'GET', '/site?name=shop')).text(), /not signed in/)
-    assert.match(await (await send(viewer, 'GET', '/site?name=other')).text(), /access\/denied/)
+    const other = await lastEventOf(owner.url(), await signInOf(owner), 'site', { name: 'other' })
+    assert.equal((other as { result: SiteOverview }).result.previews.length, 1)
+    assert.match(await (await send(undefined, 'POST', '/do/site', '{"name":"shop"}')).text(), /not signed in/)
+    assert.match(await (await act(viewer, 'site', { name: 'other' })).text, /access\/denied/)
     assert.equal((await send(viewer, 'POST', '/folder')).status, 403)
     assert.equal(await refusalOf(viewer, { name: 'value.list', input: { site: 'shop' } }), 'access/denied')
   })
 
   /** Sends a request to the edge's dashboard past the page, as its visitor or as an unauthenticated client. */
   async function send(page: Page | undefined, method: string, path: string, body?: RequestInit['body']) {
-    const token = page && (await tokenOf(page))
+    const token = page && (await signInOf(page)).token
     const headers = { authorization: `Bearer ${token}` }
     return fetch(new URL(path, owner.url()), { method, headers, body: body ?? null, duplex: 'half' })
   }
@@ -776,7 +776,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
 
   async function followedLog(site: string): Promise<{ readonly text: Promise<string> }> {
     const request = { name: 'site.followRequests', input: { site } }
-    return { text: (await send(viewer, 'POST', '/do/operation', JSON.stringify(request))).text() }
+    return act(viewer, 'operation', request)
   }
 
   test('a publisher makes and revokes keys, and a narrowed role counts at once', async t => {
@@ -845,7 +845,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('dialog').getByText('The key ci').waitFor()
     await inspect(owner, 'remove')
     const late = { name: 'key.create', input: { name: 'late', sites: ['shop'], scopes: ['publish'] } }
-    assert.match(await (await send(viewer, 'POST', '/do/operation', JSON.stringify(late))).text(), /inxtk1_/)
+    assert.match(await (await act(viewer, 'operation', late)).text, /inxtk1_/)
     await owner.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
     await owner.getByText('What ends with Ben has changed').waitFor()
     await owner.getByRole('dialog').getByText('The key late').waitFor()

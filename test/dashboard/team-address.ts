@@ -193,8 +193,7 @@ for (const count of [1, 3])
         assert.match(await ask(page, '/do/operation', { name, input }), /access\/denied/, name)
       for (const path of ['/local-wallet', '/account'])
         assert.match(await ask(page, path), /^403 .*access\/denied/)
-      for (const path of ['/sign-in/local', '/sign-in/member'])
-        assert.match(await ask(page, path, {}), /^403 .*access\/denied/)
+      assert.match(await ask(page, '/sign-in/local', {}), /^403 .*access\/denied/)
     })
 
     test('a site cannot read, plant or use a sign-in', async () => {

@@ -114,23 +114,27 @@ describe('a browser', { skip: missing }, () => {
       await fetch(`${dashboard}sign-in/local`, { method: 'POST', body: '{}' })
     ).json()) as { token: string }
     const statistics = (...sites: string[]) =>
-      errorCodeOf(dashboard, token, { name: 'site.statistics', input: { sites, days: 7 } })
+      errorCodeOf(dashboard, { token }, { name: 'site.statistics', input: { sites, days: 7 } })
     assert.equal(await statistics('one', 'two'), undefined)
     assert.equal(await statistics('one', 'shop'), 'access/denied')
     for (const name of ['site.followOutput', 'secret.list', 'value.list'] as const)
       assert.equal(
-        await errorCodeOf(dashboard, token, { name, input: { site: 'shop' } }),
+        await errorCodeOf(dashboard, { token }, { name, input: { site: 'shop' } }),
         'access/denied',
         name,
       )
     const stranger = await ownerPage.evaluate<string>("sessionStorage['inxt-token']")
     const request = { name: 'deny.list', input: { server: network.edges[0]!.address } } as const
-    assert.equal(await errorCodeOf(dashboard, stranger, request), 'access/denied')
+    assert.equal(await errorCodeOf(dashboard, { token: stranger }, request), 'access/denied')
     assert.equal(
-      await errorCodeOf(dashboard, stranger, {
-        ...request,
-        input: { server: network.edges[ownerAccount - 1]!.address },
-      }),
+      await errorCodeOf(
+        dashboard,
+        { token: stranger },
+        {
+          ...request,
+          input: { server: network.edges[ownerAccount - 1]!.address },
+        },
+      ),
       undefined,
     )
   })

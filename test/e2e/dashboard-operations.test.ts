@@ -291,7 +291,7 @@ describe('operations of the dashboard', () => {
       await folders.add(key, 'index.html', Readable.from([Buffer.from(text)]))
       const visitor = { address: ada.address, openWallet: async () => ada }
       const context = { network, folders, visitor, options: {}, page: { onProgress() {} } }
-      const fields = { name: 'news', folder: key.id, comparedWith }
+      const fields = { name: 'news', folder: key.id, comparedWith, shownCost: { rentWei: '0', gasWei: '0' } }
       return (await actions['publish']!(context as unknown as ActionContext, fields)) as { root: string }
     }
     const first = contenthashOf(parseCid((await publish('first', '0x')).root))
@@ -492,62 +492,12 @@ describe('operations of the dashboard', () => {
     assert.equal((await setRole({ ...asAda(), ...member })).after.sites, 'all')
   })
 
-  test('the commands of release 0.3.0 return their JSON, with the rights of the visitor', async () => {
-    const { data, address: server } = team.edges[0]!
-    const asked: unknown[] = []
-    const command = async (name: string, words: string[], more = {}, wallet = ada) => {
-      const context = {
-        network,
-        options: {
-          data,
-          servers: [{ address: server, options: { data, config: join(data, 'edge.json'), set: [] } }],
-        },
-        visitor: { address: wallet.address, openWallet: async () => wallet, isLocal: wallet === ada },
-        page: { emit() {}, askWallet: async (_: string, [text]: unknown[]) => void asked.push(text) },
-      } as unknown as ActionContext
-      return JSON.parse(
-        JSON.stringify(await actions['command']!(context, { command: name, arguments: words, ...more })),
-      )
-    }
-    const [name, key] = ['shop', 'WORD']
-    assert.deepEqual(await command('secret set', [key, name], { input: 'a', options: { yes: true } }), {
-      name,
-      key,
-    })
-    assert.equal((await command('secret list', [name])).secrets[0].key, key)
-    assert.deepEqual(await command('logs', [name]), { name, lines: [] })
-    await command('kv put', [key, name], { input: 'b' })
-    assert.deepEqual(await command('kv get', [key, name]), { name, key, text: 'b', base64: 'Yg==' })
-    assert.match((await command('domain claim', ['other.test', name])).token, /\w/)
-    const record = ['other.test', 'old', 'TXT', 'route']
-    assert.equal((await command('dns add', record, { options: { 'dry-run': true } })).change, null)
-    const { change } = await command('dns add', record, { options: { ttl: '88', backup: false } })
-    assert.equal((await command('dns list', ['other.test'])).records[0].ttlS, 88)
-    await command('dns undo', ['other.test', change])
-    assert.deepEqual((await command('dns list', ['other.test'])).records, [])
-    assert.equal((await command('name hand-over', [name, 'none'])).until, null)
-    await assert.rejects(command('name transfer', [name, dora.address]), declined)
-    assert.match(asked[0] as string, /^Transfer shop/)
-
-    await command('proxy', ['guarded', `http://${team.rootAddress}:8080`])
-    const setRules = (rules: object) =>
-      command('origin', ['guarded'], { options: { rules: '-' }, input: JSON.stringify(rules) })
-    await setRules({ access: [{ path: '/*', passwordSecret: 'USERS' }] })
-    await assert.rejects(setRules({}), { code: 'rule/weakens' })
-    assert.equal(asked.length, 1)
-
-    await assert.rejects(command('kv put', [key, name], {}, dora), { code: 'access/denied' })
-    await assert.rejects(command('deny list', [], { server }, dora), { code: 'access/denied' })
-    const { id } = await command('network invite', ['publisher'], { server, options: { hours: '1' } })
-    assert.deepEqual(await command('network revoke', [id], { server }), { revoked: id })
-    assert.equal((await command('network remove', ['dora'], { server })).removed, dora.address.toLowerCase())
-  })
-
   test('a site is not live if it is on the deny list, or if the edge refuses its origin', async () => {
     const stateOf = async (site: string) => {
       const health = healthOfSite((await perform('site.health', {})).sites, site)
       return servingOf(site, (await networkOverview(network)).edges, health).state
     }
+    await perform('origin.connect', { site: 'guarded', origin: `http://${team.rootAddress}:8080` })
     await publishRuleFiles(new Map([['index.html', 'hello']]), { ...asAda(), name: 'plain' })
     assert.equal(await stateOf('plain'), 'Live')
     await addDenyRule({ data: team.edges[0]!.data, rule: 'api' })

@@ -32,7 +32,7 @@ export function describeLimitedDashboard(members: () => Members): void {
     await team.json('server', `key new deploy-intranet --site intranet --scope publish --yes --data ${data}`)
     const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }
     await using dashboard = dashboardOfEdge(options, (await edgeSettings(options)).settings, async () => [])
-    const sites = `/sites?owner=${administrator.address}`
+    const sites = `/site-page?owner=${administrator.address}`
     const shownTo = async (wallet: Wallet): Promise<string[]> => {
       const page = createDashboardClient(dashboard)
       await page.signIn(wallet)
@@ -64,7 +64,8 @@ export function describeLimitedDashboard(members: () => Members): void {
     const edges = await stranger.get('/network')
     assert.equal(JSON.parse(edges).edges[0].report.sites, 0)
     assert.doesNotMatch(edges, foreign)
-    for (const path of [sites, '/site?name=shop', '/publications?names=shop', '/domain?name=hosts.test'])
+    for (const path of [sites, '/publications?names=shop', '/domain?name=hosts.test'])
       await assert.rejects(stranger.get(path), /not signed in/)
+    assert.match((await stranger.post('/do/site', { name: 'shop' })).text, /not signed in/)
   })
 }

@@ -4,12 +4,12 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
-import type { ActionEvent } from '../../dashboard/overviews/action-events.ts'
 import type { OperationName } from '../../dashboard/server/operations/all-operations.ts'
 import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { lastEventOf, type SignedIn } from '../dashboard-actions.ts'
 import { until } from '../harness/processes.ts'
 import { installWallet } from './browser-wallet.ts'
 import type { SharedDevnet } from './suite-devnet.ts'
@@ -89,19 +89,13 @@ export async function confirm(
   await dialog.getByRole('button', { name: button, exact: true }).click()
 }
 
-/** Runs an operation past the page, with the token of a sign-in, and returns the code of its error. */
+/** Runs an operation past the page, and returns the code of its error. */
 export async function errorCodeOf(
   dashboard: string,
-  token: string,
+  signedIn: SignedIn,
   request: { readonly name: OperationName; readonly input: object },
 ): Promise<string | undefined> {
-  const init = {
-    method: 'POST',
-    headers: { authorization: `Bearer ${token}` },
-    body: JSON.stringify(request),
-  }
-  const text = await (await fetch(new URL('/do/operation', dashboard), init)).text()
-  const last = JSON.parse(text.trim().split('\n').at(-1)!) as ActionEvent
+  const last = await lastEventOf(dashboard, signedIn, 'operation', request)
   return 'error' in last ? (last.error.code ?? last.error.what) : undefined
 }
 

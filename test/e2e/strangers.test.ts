@@ -53,6 +53,7 @@ import { allSites, smokeTestRoot, versionsRoot } from '../../registry-contract/s
 import { noteText } from '../../registry-contract/signed/version-note.ts'
 import { unauthenticatedStatus } from '../../services/monitoring/public-status.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
+import { createDashboardClient } from '../dashboard-client.ts'
 import { runInxt } from '../harness/launcher.ts'
 import { outputOf, until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
@@ -373,7 +374,7 @@ describe('an unauthenticated client at a private network', () => {
     const { data } = network.edges[0]!
     const options = { data, config: join(data, 'edge.json'), set: [], preset: 'internet' }
     await using dashboard = dashboardOfEdge(options, (await edgeSettings(options)).settings, checkServer)
-    const site = await answerOf(dashboard.handler, '127.0.0.1', '/site?name=open')
+    const site = await createDashboardClient(dashboard).post('/do/site', { name: 'open' })
     assert.equal(JSON.parse(site.text).code, 'wallet/refused', site.text)
     assert.ok(!site.text.includes(marker))
   })
@@ -594,9 +595,8 @@ describe('an unauthenticated client at a private network', () => {
     const { nonce, text } = JSON.parse(await page('/sign-in/text', '', { address: wallet.address }))
     const { token } = JSON.parse(await page('/sign-in', '', { nonce, signature: await wallet.sign(text) }))
     for (const [path, own, body] of [
-      [`/sites?owner=${owner}`, /"shop"/],
       [`/site-page?owner=${owner}`, /"shop"/],
-      ['/site?name=shop', /"versions":\[\{/],
+      ['/do/site', /"versions":\[\{/, { name: 'shop' }],
       ['/visitor', /the key both/],
       ['/network', /"edges"/],
       ['/do/operation', /"gus"/, { name: 'member.list', input: {} }],

@@ -45,6 +45,8 @@ export const removedNames: readonly string[] = [
   'command edge --tls-key',
 
   // Settings
+  'setting clients.lookupsPerS',
+  'setting clients.samplesMin',
   'setting functions.storage',
   // The default has changed, because a full store evicted locks and sessions.
   'setting redis.evictionPolicy',

@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, copyFile, mkdir, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { build } from 'esbuild'
 import { chainApi } from '../../base/api/chain.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
@@ -55,7 +56,7 @@ export const unboundSettings = [
 ]
 /** Commands install these at their first use, but the machines have no registry. */
 const optionalPackages = ['esbuild', thisPlatform.esbuildPackage, thisPlatform.workerdPackage]
-const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'read-health.mjs', 'visit-dashboard.mjs']
+const programs = ['../bed/shift-clock.mjs', 'publish-many.mjs', 'read-health.mjs']
 
 /** Returns the reason why this machine cannot run the soak test, or false. */
 export function soakMissing(hasApplication = false): false | string {
@@ -194,6 +195,13 @@ async function equip(prefix: string, world: OutsideWorld): Promise<void> {
   await writeFile(join(prefix, 'issuer.pem'), world.issuer, { mode: 0o644 })
   await mkdir(join(prefix, 'soak'))
   for (const path of programs) execFileSync('cp', [join(import.meta.dirname, path), join(prefix, 'soak')])
+  await build({
+    entryPoints: [join(import.meta.dirname, 'visit-dashboard.ts')],
+    outfile: join(prefix, 'soak', 'visit-dashboard.mjs'),
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+  })
   for (const name of optionalPackages) {
     const target = join(prefix, 'node_modules', name)
     await mkdir(dirname(target), { recursive: true })

@@ -114,11 +114,6 @@ test('what the operator set stays, and a doubt is a warning', async () => {
   }
 })
 
-test('a server of release 0.3.0 behind NAT listens at the IPv6 address that it announces', async () => {
-  const edits = { 'edge.address': one, 'edge.ipv6': six, 'edge.listen': inside }
-  assert.deepEqual(await after([{ has: [inside, six], edits }], {}), [one, six, `${inside},${six}`])
-})
-
 test('an address that cannot be found or listened at is refused', async () => {
   await assert.rejects(after([{ has: [inside] }]), /has no public IPv4 address/)
   await assert.rejects(after([{ has: [one] }, { has: [inside] }]), /has lost 203\.0\.113\.1/)

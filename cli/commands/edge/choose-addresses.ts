@@ -22,7 +22,7 @@ export interface AddressSources {
   readonly given: Partial<EdgeAddresses>
   /** From the settings file. */
   readonly written: Partial<EdgeAddresses>
-  /** Undefined before the first set-up; empty after a set-up by release 0.3.0. */
+  /** Undefined before the first set-up; empty if the record is missing or damaged. */
   readonly last: LastChoice | undefined
 }
 
@@ -126,19 +126,12 @@ function privateSuccessor(old: string | undefined, machine: Machine): string {
 }
 
 function listenersOf(sources: AddressSources, machine: Machine): Listeners {
-  const { given, written, last } = sources
+  const { given, written } = sources
   const typed = entriesOf(given['edge.listen'])
   if (typed.length > 0) return { kept: typed, isFound: false, isOpen: false }
   const entries = 'edge.listen' in given ? [] : entriesOf(written['edge.listen'])
   const kept = entries.filter(entry => canListen(machine, entry))
-  const [first, ...rest] = entries
-  // Release 0.3.0 kept no record. Behind address translation it wrote the private address, and then edge.ipv6.
-  const isOfRelease =
-    last !== undefined &&
-    Object.keys(last).length === 0 &&
-    ![written['edge.address'], '0.0.0.0'].includes(first) &&
-    rest.every(entry => entry === written['edge.ipv6'])
-  const isFound = kept.length === 0 || isOfRelease || wasFound(sources, 'edge.listen')
+  const isFound = kept.length === 0 || wasFound(sources, 'edge.listen')
   if (isFound) return { kept: kept.filter(entry => !isIpv6(entry)), isFound, isOpen: true }
   return { kept, isFound, isOpen: kept.length < entries.length || Boolean(given['edge.ipv6']) }
 }

@@ -70,7 +70,7 @@ export function hostingUnitText(shipped: string, program: readonly string[]): st
   return shipped.replaceAll(/\/opt\/inxt\/current\/bin\/inxt(?= edge runtime)/g, () => commandLine(program))
 }
 
-/** Returns the operator's drop-ins that run the edge as root, which release 0.3.0 required for applications. */
+/** Returns the operator's drop-ins that run the edge as root. */
 async function rootDropIns(): Promise<string[]> {
   const found: string[] = []
   for (const name of await readdir(service.dropIns).catch(() => [])) {

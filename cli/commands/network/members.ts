@@ -7,7 +7,7 @@ import { assignSite } from '../../../client/team/assign-site.ts'
 import { listMembers, setRole } from '../../../client/team/team-requests.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
 import { chainRequestFor } from '../../request-for.ts'
-import { createTerminal, printJson, printWarning } from '../../terminal.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
 import { timeText } from '../publish/publication-options.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
@@ -65,9 +65,6 @@ export async function networkRole(
   })
   warnOfLateEdges(change)
   const { before, after, isChanged, endedInvitations, endedDevices, unconfirmedEdges = [] } = change
-  // A script for release 0.4.0 expects all sites here.
-  if (!isNamed && after.sites !== 'all')
-    printWarning(`${after.name} keeps the same sites. For all sites, add --all-sites.`)
   if (options.json)
     return printJson({ ...after, isChanged, endedInvitations, endedDevices, unconfirmedEdges })
   const { line } = createTerminal()

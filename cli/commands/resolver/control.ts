@@ -12,7 +12,7 @@ import { counted } from '../../../base/text/counted.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { pauseText, scheduleText } from '../../../local-resolver/api/rule-text.ts'
-import type { Explanation, Pause } from '../../../local-resolver/api/rules.ts'
+import type { Explanation } from '../../../local-resolver/api/rules.ts'
 import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { parseForwarder } from '../../../local-resolver/recursive/parse-forwarders.ts'
 import { parseType } from '../../../resolver/wire/codes.ts'
@@ -82,7 +82,7 @@ export async function resolverDoctor(page: string | true, json: boolean): Promis
 
 export async function resolverStatus(options: ControlOptions): Promise<void> {
   const status = await ask(options, resolver => callEdge(resolver, resolverApi.status))
-  if (status.configuration?.problem) markFailed()
+  if (status.configuration.problem) markFailed()
   if (options.json) return printJson(status)
   const { statistics, cache, network, upstreams } = status
   const { queries, cached, blocked, failed, stale } = statistics
@@ -95,12 +95,10 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   terminal.line(
     `  ${queries} queries, ${cached} from the cache${share}, ${blocked} blocked, ${failed} failed`,
   )
-  const { route, problem, configuration } = status
-  const text = route?.text ?? (problem && `Names cannot be looked up, because ${problem}.`)
-  if (text) terminal.line(`  ${problem ? terminal.paint('red', text) : text}`)
-  for (const { domain, servers } of route?.localDomains ?? [])
+  const { route, problem, configuration, forwarders } = status
+  terminal.line(`  ${problem ? terminal.paint('red', route.text) : route.text}`)
+  for (const { domain, servers } of route.localDomains)
     terminal.line(`  names of ${domain}: ${servers.join(', ')}`)
-  const { forwarders = [] } = status
   // People paste this text into reports, and the line of a forwarder may have the key of an account.
   const labelOf = (server: string): string =>
     forwarders.some(({ forwarder }) => forwarder === server) ? parseForwarder(server).label : server
@@ -108,26 +106,25 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
     problem === null ? [] : `the forwarder ${labelOf(forwarder)} ${problem}`,
   )
   for (const text of new Set(problems)) terminal.line(`  ${terminal.paint('red', text)}`)
-  for (const text of status.clientProblems ?? []) terminal.line(`  ${terminal.paint('yellow', text)}`)
-  for (const pause of pausesIn(status)) terminal.line(`  ${terminal.paint('yellow', pauseText(pause))}`)
-  for (const schedule of status.runningSchedules ?? [])
+  for (const text of status.clientProblems) terminal.line(`  ${terminal.paint('yellow', text)}`)
+  for (const pause of status.pauses) terminal.line(`  ${terminal.paint('yellow', pauseText(pause))}`)
+  for (const schedule of status.runningSchedules)
     terminal.line(`  ${scheduleText(schedule, status.timeZone!)}`)
-  if (status.timeZone && status.runningSchedules?.length === 0)
+  if (status.timeZone && status.runningSchedules.length === 0)
     terminal.line(`  schedules follow the time zone ${status.timeZone}`)
   if (status.serviceProblem) terminal.line(`  ${terminal.paint('red', status.serviceProblem)}`)
   // The problem is that of the version before.
-  if (configuration?.isPending) terminal.line(`  ${terminal.paint('yellow', pendingText)}`)
-  else if (configuration?.problem)
+  if (configuration.isPending) terminal.line(`  ${terminal.paint('yellow', pendingText)}`)
+  else if (configuration.problem)
     terminal.line(`  ${terminal.paint('red', 'the configuration is not applied:')} ${configuration.problem}`)
-  for (const text of configuration?.addressProblems ?? [])
+  for (const text of configuration.addressProblems ?? [])
     terminal.line(`  ${terminal.paint('yellow', 'an address is left out:')} ${text}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
   terminal.line(
     `  ${counted(cache.entries, 'cached answer')} in ${sizeText(cache.bytes)}, ${stale} served stale`,
   )
-  for (const list of status.lists ?? []) terminal.line(`  ${listText(list)}`)
-  if (status.access?.isAdmitted === false)
-    terminal.line(`  Lists, names and servers are not shown. ${secretHint}`)
+  for (const list of status.lists) terminal.line(`  ${listText(list)}`)
+  if (!status.access.isAdmitted) terminal.line(`  Lists, names and servers are not shown. ${secretHint}`)
   const time = (ms: number | null): string => (ms === null ? 'no answer' : `${ms.toFixed(1)} ms`)
   if (network !== null && network.names.length > 0) {
     terminal.line()
@@ -176,31 +173,15 @@ function timeText(at: number): string {
   return new Date(at).toTimeString().slice(0, 5)
 }
 
-/** Release 0.5.0 has only one pause, which covers everything. */
-function pausesIn({ pauses, pausedUntil }: Pick<ResolverStatus, 'pauses' | 'pausedUntil'>): readonly Pause[] {
-  return pauses ?? (pausedUntil ? [{ until: pausedUntil, includesClientRules: true }] : [])
-}
-
 export async function resolverPause(
   options: ClientOptions & { minutes: number; clientRules: boolean },
 ): Promise<void> {
   const { minutes, client, clientRules } = options
-  const paused = await ask(options, async resolver => {
-    if (client !== undefined && (await callEdge(resolver, resolverApi.status)).pauses === undefined)
-      throw new Fault(
-        'input/invalid',
-        'The running resolver is of an earlier release, which pauses all clients.',
-        {
-          hint: 'Restart it to use --client.',
-        },
-      )
-    return callEdge(resolver, resolverApi.pause, {
-      query: { minutes, client, clientRules: `${clientRules}` },
-    })
-  })
+  const query = { minutes, client, clientRules: `${clientRules}` } as const
+  const paused = await ask(options, resolver => callEdge(resolver, resolverApi.pause, { query }))
   if (options.json) return printJson(paused)
   const terminal = createTerminal()
-  const pauses = pausesIn(paused)
+  const { pauses } = paused
   if (pauses.length === 0) terminal.line('  names are blocked again')
   for (const pause of pauses) terminal.line(`  ${pauseText(pause)}`)
 }
@@ -274,7 +255,7 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
   const { client } = options
   const answer = await ask(options, async resolver => {
     // Without its secret, the resolver would ignore --client and answer for the caller.
-    if (client !== undefined && (await callEdge(resolver, resolverApi.status)).access?.isAdmitted === false)
+    if (client !== undefined && !(await callEdge(resolver, resolverApi.status)).access.isAdmitted)
       throw new Fault('access/denied', '--client needs the local secret of the resolver', {
         hint: secretHint,
       })

@@ -83,11 +83,10 @@ async function watchResolver(file: string, text: string, page: string): Promise<
   const noticedAt = performance.now() + noticedMs
   const check = async (): Promise<RunningResolver | undefined> => {
     const { access, configuration } = await callEdge(resolver, resolverApi.status)
-    if (!access?.isAdmitted || !configuration) return { state: 'unknown', reason: 'it runs as another user' }
+    if (!access.isAdmitted) return { state: 'unknown', reason: 'it runs as another user' }
     if ((await real(configuration.file)) !== (await real(file)))
       return { state: 'elsewhere', reason: configuration.file }
     const { digest, problem } = configuration
-    if (digest === undefined) return { state: 'unknown', reason: 'it is an earlier release' }
     if (digest === wanted) return { state: 'applied' }
     // Until the resolver has noticed the change, a problem may refer to the previous file.
     return problem && performance.now() > noticedAt ? { state: 'refused', reason: problem } : undefined

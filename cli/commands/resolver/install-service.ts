@@ -113,7 +113,7 @@ async function requireUsable(
 
 /** Returns why a running service rejects its configuration, although it has read that again. */
 async function lastingProblem(page: ListenAddress | undefined): Promise<string | undefined> {
-  const problem = async () => (await statusAt(page))?.configuration?.problem ?? undefined
+  const problem = async () => (await statusAt(page))?.configuration.problem ?? undefined
   if ((await problem()) === undefined) return undefined
   runAsOwner(servicePaths.configuration, 'touch -c "$1"')
   await poll({ withinMs: reloadMs, pauseMs: 500 }, async () => (await problem()) === undefined)

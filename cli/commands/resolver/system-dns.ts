@@ -43,7 +43,10 @@ export interface SystemChange {
 }
 
 const stateFile = 'var/lib/inxt-resolver-install.json'
-/** Release 0.5.0 used the data folder of an edge, whose user can change the file. */
+/**
+ * Where release 0.5.0 saved the system's own DNS settings. Only root can move this file, so no migration does. It is in
+ * the data folder of an edge, whose user can change it.
+ */
 const earlierStateFile = 'var/lib/inxt/resolver-install.json'
 const resolvConf = 'etc/resolv.conf'
 const changedFiles: Readonly<Record<Manager, string>> = {
@@ -91,7 +94,7 @@ export async function repairDns(root: string, server: ListenAddress): Promise<Sy
   const text = await readFile(join(root, files[0]!.path), 'utf8').catch(() => '')
   const named = /^(?:DNS=|servers=|nameserver )(.+)$/m.exec(text)?.[1] ?? ''
   const namesServer = named === listenAddressText(server) || (named === server.address && server.port === 53)
-  // The file of release 0.5.0 left the servers of resolved.conf in front of ours.
+  // Without the empty value, the servers of resolved.conf come before ours.
   const isOutdated = manager === 'systemd-resolved' && !/^DNS=$/m.test(text)
   // If another program has replaced our file, its content is what must be restored later.
   if (!text.startsWith(comment)) await forget(root, state)

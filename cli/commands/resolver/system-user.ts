@@ -1,5 +1,5 @@
-// The system user of the resolver's service. systemd gives it the folders, and moves them out of /var/lib/private and
-// /var/cache/private, where release 0.6.0 had them (StateDirectory= in systemd.exec(5)).
+// The system user of the resolver's service. systemd gives it the folders, also those of a dynamic user
+// (StateDirectory= in systemd.exec(5)).
 
 import { chownSync, existsSync } from 'node:fs'
 import { runAsOwner } from '../../../local-resolver/io/files-as-owner.ts'

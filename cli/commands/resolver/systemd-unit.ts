@@ -36,7 +36,7 @@ function neededFor(path: string): string {
   return /^.*?\/node_modules(?=\/)/.exec(path)?.[0] ?? path.replace(/(\/dist)?\/cli\/inxt\.mjs$/, '')
 }
 
-/** Release 0.5.0 had its users copy the shipped unit. */
+/** False for a unit that the user has copied or written. */
 export const isInstalledUnit = (text: string): boolean => text.startsWith(mark)
 
 /** Whether a copied unit has a command that the installation would lose. */

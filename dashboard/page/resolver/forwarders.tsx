@@ -1,12 +1,13 @@
 // The servers that answer for other names: their state, and a form that tests new ones before it saves them.
 
 import { useState } from 'preact/hooks'
+import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { Problem } from '../controls/states.tsx'
 import { msText } from '../format-text.ts'
 import { useSettings } from './lists.tsx'
-import { linesIn, onForm, type Status, useChange, usePage } from './page-state.tsx'
+import { linesIn, onForm, useChange, usePage } from './page-state.tsx'
 
-type Reports = Status['forwarders']
+type Reports = ResolverStatus['forwarders']
 
 /** With its addresses, a forwarder works before any name can be looked up. */
 const withAddresses = (host: string, ...addresses: string[]): string[] =>

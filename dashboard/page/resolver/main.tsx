@@ -2,6 +2,7 @@
 
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { Message, Problem } from '../controls/states.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { Clients } from './clients.tsx'
@@ -9,7 +10,7 @@ import { Family } from './family.tsx'
 import { Forwarders } from './forwarders.tsx'
 import { Lists } from './lists.tsx'
 import { Overview } from './overview.tsx'
-import { PageContext, type Status, useChange, usePage } from './page-state.tsx'
+import { PageContext, useChange, usePage } from './page-state.tsx'
 import { PauseForm, RunningPauses } from './pause.tsx'
 import { QueryLog } from './query-log.tsx'
 import { SignIn, SignOut } from './sign-in.tsx'
@@ -33,7 +34,7 @@ function currentPage(): PageName {
 function ResolverPage() {
   const [page, setPage] = useState(currentPage)
   const [round, setRound] = useState(0)
-  const { answer: status, problem, retry } = useAnswer<Status>('/status', '', round, pollMs)
+  const { answer: status, problem, retry } = useAnswer<ResolverStatus>('/status', '', round, pollMs)
   useEffect(() => {
     const changed = (): void => setPage(currentPage())
     addEventListener('hashchange', changed)

@@ -6,12 +6,13 @@ import type { ResponseOf } from '../../../base/api/route.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { periodText } from '../../../client/operations/duration-text.ts'
 import type { resolverApi } from '../../../local-resolver/api/routes.ts'
+import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Problem } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { dayText, msText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
-import { hostText, numberText, type Status, usePage } from './page-state.tsx'
+import { hostText, numberText, usePage } from './page-state.tsx'
 import { LogSwitch } from './query-log.tsx'
 import { RuleRow } from './rule-button.tsx'
 
@@ -47,9 +48,7 @@ export function Overview() {
       <section class="wide">
         <h2>Last 24 hours</h2>
         <Problem text={problem} retry={retry} />
-        {history?.steps && (
-          <QueryChart label="Queries in each ten minutes" step="tenMinutes" bars={history.steps} />
-        )}
+        {history && <QueryChart label="Queries in each ten minutes" step="tenMinutes" bars={history.steps} />}
       </section>
       {access.isAdmitted && (
         <section class="wide">
@@ -187,7 +186,7 @@ function Table({ heads, none, children }: TableProps) {
 
 const timeOf = (ms: number | null): string => (ms === null ? 'no answer' : msText(ms))
 
-function Servers({ status: { upstreams, route } }: { readonly status: Status }) {
+function Servers({ status: { upstreams, route } }: { readonly status: ResolverStatus }) {
   return (
     <section>
       <h2>Servers</h2>
@@ -215,7 +214,7 @@ function Servers({ status: { upstreams, route } }: { readonly status: Status }) 
 function NetworkNames({
   network: { suffix, names, edges },
 }: {
-  readonly network: NonNullable<Status['network']>
+  readonly network: NonNullable<ResolverStatus['network']>
 }) {
   return (
     <section class="wide">

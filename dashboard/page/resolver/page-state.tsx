@@ -5,11 +5,8 @@ import { useContext, useState } from 'preact/hooks'
 import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { send } from '../api.ts'
 
-/** The page comes from the resolver that it asks, so no field is missing. */
-export type Status = { readonly [Key in keyof ResolverStatus]-?: Exclude<ResolverStatus[Key], undefined> }
-
 interface PageState {
-  readonly status: Status
+  readonly status: ResolverStatus
   /** Counter incremented by each change, which triggers a refetch of everything. */
   readonly round: number
   readonly refresh: () => void

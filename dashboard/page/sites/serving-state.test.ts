@@ -4,7 +4,7 @@ import type { SiteHealth } from '../../../client/health/site-state.ts'
 import type { EdgeOverview } from '../../overviews/edge-summaries.ts'
 import { servingOf } from './serving-state.ts'
 
-const serves = { brokenSites: [], deniedSites: 1, deniedLabels: ['other'] }
+const serves = { deniedSites: 1, deniedLabels: ['other'] }
 const denies = { ...serves, deniedLabels: ['shop'] }
 
 const live: SiteHealth = { site: 'shop', state: 'live', reason: '' }
@@ -17,7 +17,7 @@ const servingWith = (health: SiteHealth | undefined, ...reports: (object | undef
   )
 const servingAt = (...reports: (object | undefined)[]) => servingWith(live, ...reports)
 
-test('a site is live only if no edge refuses it or fails with it', () => {
+test('a site is live only if no edge refuses it', () => {
   assert.equal(servingAt(serves, undefined).state, 'Live')
   assert.equal(servingAt(denies, undefined).state, 'Refused')
   assert.deepEqual(servingAt(serves, denies), {
@@ -25,7 +25,7 @@ test('a site is live only if no edge refuses it or fails with it', () => {
     reason: '',
     deniedAt: ['192.0.2.2'],
   })
-  assert.equal(servingAt(denies, { ...serves, brokenSites: ['shop'] }).state, 'Failing')
+  assert.equal(servingWith({ ...live, state: 'failing' }, denies, serves).state, 'Failing')
   assert.equal(servingAt({ ...serves, deniedLabels: [] }).state, 'Published')
 })
 

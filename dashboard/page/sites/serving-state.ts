@@ -27,9 +27,6 @@ export function servingOf(
   })
   if (deniedAt.length > 0 && deniedAt.length === where(() => true).length) return found('Refused')
   if (health?.state === 'failing' || health?.state === 'stale') return found(siteStateWords[health.state])
-  // Edges up to release 0.5.0 report errors only in their status.
-  const brokenAt = where(({ brokenSites }) => brokenSites.includes(name))
-  if (brokenAt.length > 0) return found('Failing', `visitors get server errors at ${brokenAt.join(', ')}`)
   if (deniedAt.length > 0) return found('Partly refused')
   if (health !== undefined && health.state !== 'live') return found(siteStateWords[health.state])
   const unlisted = where(({ deniedSites, deniedLabels }) => deniedSites > deniedLabels.length)

@@ -19,8 +19,7 @@ const regions = new Intl.DisplayNames('en', { type: 'region' })
 export function Countries({ statistics }: { readonly statistics: SiteStatistics }) {
   const [isWhole, showAll] = useState(false)
   const numbers = new Map(useNetwork().edges.map(({ address, number }) => [address, number]))
-  // During an upgrade, an edge of release 0.8.0 may have added up the figures.
-  const countries = (statistics.countries ?? []).map(one => ({ ...one, name: regions.of(one.country)! }))
+  const countries = statistics.countries.map(one => ({ ...one, name: regions.of(one.country)! }))
   const shown = isWhole ? countries : countries.slice(0, countriesShown)
   const placed = statistics.edges.flatMap(({ address, place }) =>
     place === undefined ? [] : { address, number: numbers.get(address), ...place, radiusKm: 0 },

@@ -7,8 +7,7 @@
   ignore_unreachable: true
   register: inxt_others
 
-# An unused invitation would stay open, so the first success ends the search. In a network of release 0.3.0, only the
-# sequencer succeeds.
+# An unused invitation would stay open, so the first success ends the search.
 - name: Ask these hosts for an invitation
   ansible.builtin.command:
     argv:

@@ -71,11 +71,10 @@
     - name: Go back, and stop the play
       ansible.builtin.include_tasks: go-back.yml
 
-# The role of release 0.5.0 unpacked its archives into releases/.
 - name: Remove old archives # noqa: risky-shell-pipe
   ansible.builtin.shell: |
     set -e
-    ls -dt archive-???????????? releases/inxt-* 2>/dev/null | tail -n +{{ inxt_releases_kept | int + 1 }} |
+    ls -dt archive-???????????? 2>/dev/null | tail -n +{{ inxt_releases_kept | int + 1 }} |
     while read -r folder; do
       for used in current previous {{ inxt_unpacked | quote }}; do
         if test "$folder" -ef "$used"; then continue 2; fi
