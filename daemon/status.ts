@@ -16,7 +16,6 @@ import type { Network } from '../services/live-network.ts'
 import { ExpiringNames, searchEveryMs } from '../services/names/io/expiring-names.ts'
 import { namesFrom } from '../services/names/standing-text.ts'
 import { linksAllSites } from './dns/dnslink.ts'
-import { withOldNames } from './earlier-releases/renamed-metrics.ts'
 
 export interface PartStatus {
   readonly rulesHeight: () => number
@@ -110,7 +109,7 @@ export function createStatus(
       certificates: parts.certificates?.() ?? { held: 0, problems: [], letters: [] },
       ...parts.watched(),
       memoryBytes: process.memoryUsage.rss(),
-      counts: withOldNames(edgeContext.meter.read()),
+      counts: edgeContext.meter.read(),
     }
   }
 }

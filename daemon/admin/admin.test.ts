@@ -21,7 +21,7 @@ const status = {
   domains: { served: 1, problems: [] },
   zones: { served: 2, problems: [] },
   certificates: { held: 1, problems: [], letters: [] },
-  counts: { 'dns.udp.error': 5, 'http.limited.rate': 2, 'http.hurried': 2 },
+  counts: { 'dns.udp.error': 5, 'http.limited.rate': 2 },
 } as unknown as EdgeStatus
 
 test('the admin interface shows health, status, metrics and the log level', async t => {
@@ -65,7 +65,6 @@ test('the admin interface shows health, status, metrics and the log level', asyn
   ])
     assert.ok(metrics.split('\n').includes(line), line)
   assert.doesNotMatch(metrics, /^inxt_problem\{.* 1$/m, 'a warning is no sickness')
-  assert.doesNotMatch(metrics, /hurried/, 'old names are left out')
 
   assert.deepEqual(await request('/log-level', { method: 'PUT', body: 'debug' }), [200, 'debug\n'])
   assert.equal(log.level, 'debug')

@@ -4,7 +4,6 @@
 
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { type EdgeStatus, isFailing, problemKinds } from '../../base/api/edge.ts'
-import { renamedMetrics } from '../earlier-releases/renamed-metrics.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import { createTargetMetrics } from './target-metrics.ts'
 
@@ -124,12 +123,6 @@ const gauges: readonly GaugeRow[] = [
   ],
 ]
 
-/** Counter names of earlier releases, which the status also contains. */
-const oldNames = Object.keys(renamedMetrics)
-function isOldName(event: string): boolean {
-  return oldNames.some(name => (name.endsWith('.') ? event.startsWith(name) : event === name))
-}
-
 function seconds(ms: number | null): number | null {
   return ms === null ? null : ms / 1000
 }
@@ -177,7 +170,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
       setTargets(lifecycle.targets?.())
       events.reset()
       for (const [event, count] of Object.entries(status?.counts ?? {}))
-        if (!isOldName(event)) events.inc({ event }, count)
+        events.inc({ event }, count)
       return (await registry.metrics()) + (lifecycle.traffic?.text() ?? '')
     },
   }
