@@ -60,7 +60,7 @@ for (const version of releasesWith('data.tar.gz'))
         )
       })
 
-    test('the folder and its settings are converted, and only releases up to 0.5.0 keep origins unchecked', async () => {
+    test('data and settings are converted, and only releases up to 0.5.0 leave origins unchecked', async () => {
       const data = join(network.folder, 'edge')
       assert.deepEqual(await readFormatMark(data), {
         version: folderFormat,

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { parseChecksummed, withChecksum } from '../../../base/checksummed-json.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { purgeMatcher } from '../../cache/purge.ts'
-import { decodeRecord, encodeRecord } from '../../cache/store/saved-record.ts'
 import {
   type Answer,
   bytes,
@@ -147,17 +147,14 @@ test('bodies of each size, variants and slices are served right after a restart,
   }
 })
 
-test('a record of release 0.9.0 may hold the page of a user, and is not loaded', async t => {
+test('a cache of format 1 may hold the page of a user, and is not loaded', async t => {
   const data = dataFolder(t)
-  const { records } = await fill(data, '/a', '/b')
-  for (const file of records()) {
-    const record = decodeRecord(basename(file), fs.readFileSync(file))!
-    const head = `${record.head}`.replace(/,(true|false)]$/, record.head.includes(' /a"') ? '$&' : ']')
-    fs.writeFileSync(file, encodeRecord(basename(file), { ...record, head: Buffer.from(head) }))
-  }
+  await fill(data, '/a')
+  const file = join(data, 'blocks', 'half', 'response-cache.json')
+  const manifest = parseChecksummed(fs.readFileSync(file, 'utf8')) as object
+  fs.writeFileSync(file, withChecksum(JSON.stringify({ ...manifest, version: 1 })))
   await using edge = await start(data, deadOrigin)
-  assert.deepEqual(await edge.served('/a', '/b'), ['/a'])
-  await edge.untilRecords(1)
+  assert.deepEqual(await edge.served('/a'), [])
 })
 
 test('responses are saved while the edge runs, and their records are gone when a purge is confirmed', async t => {
