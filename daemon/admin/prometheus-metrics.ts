@@ -169,8 +169,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
       }
       setTargets(lifecycle.targets?.())
       events.reset()
-      for (const [event, count] of Object.entries(status?.counts ?? {}))
-        events.inc({ event }, count)
+      for (const [event, count] of Object.entries(status?.counts ?? {})) events.inc({ event }, count)
       return (await registry.metrics()) + (lifecycle.traffic?.text() ?? '')
     },
   }

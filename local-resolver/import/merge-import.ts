@@ -313,10 +313,15 @@ class Merge {
   }
 
   #records(): Pick<Settings, 'localRecords' | 'hosts'> {
-    const imported = [...new Set(this.#imported.localRecords)].map(line =>
-      namesWithPublicRecords([line + publicMark]).size > 0 ? line + publicMark : line,
+    const marked = new Map(
+      this.#imported.localRecords?.map(line => [
+        line,
+        namesWithPublicRecords([line + publicMark]).size > 0 ? line + publicMark : line,
+      ]),
     )
-    const before = this.#before.localRecords ?? []
+    // The same line without the mark is no conflicting record.
+    const before = (this.#before.localRecords ?? []).map(line => marked.get(line) ?? line)
+    const imported = [...marked.values()]
     const isHostsLine = (line: string): boolean => isIpAddress(line.trim().split(/\s/)[0]!)
     const namesOf = (line: string): string[] => {
       const words = line

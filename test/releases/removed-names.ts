@@ -62,6 +62,11 @@ export const removedNames: readonly string[] = [
   'export replacePaymentContract',
 
   // Routes and their fields, also fields that have become required
+  'route POST /inxt/partner/sync body.offer.accessList',
+  'route GET /inxt/partner/backups response.accessList',
+  'route POST /inxt/uploads/trial/<root>/page response.location',
+  'route GET /inxt/visits/<name> response.seen',
+  'route GET /inxt/visits response.sites[].seen',
   'route GET /inxt/certificates/<host>',
   'route POST /inxt/values',
   'route GET /inxt/apps/<name>/connection',

@@ -88,7 +88,7 @@ function Invite() {
         </>
       )}
     >
-      <RoleFields roles={[...people, 'edge']} hasSites />
+      <RoleFields roles={[...people, 'edge']} />
       <div class="fields">
         <Field label="Valid for hours" name="hours" type="number" min={1} value={24} required />
         <Field label="Number of guests" name="uses" type="number" min={1} value={1} required />
@@ -130,7 +130,7 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         ])
       }
     >
-      <RoleFields roles={people} present={member} hasSites />
+      <RoleFields roles={people} present={member} />
       <p class="soft">
         It applies immediately, also for the keys that {name} made.
         {member.role === 'administrator' && ' With a lower role, their open invitations are revoked.'}

@@ -80,11 +80,9 @@ export function SiteFields({
 interface RoleFieldsProps {
   readonly roles: readonly MemberRole[]
   readonly present?: ListedMember
-  /** False for a network of release 0.3.0, which has no per-site rights. */
-  readonly hasSites: boolean
 }
 
-export function RoleFields({ roles, present, hasSites }: RoleFieldsProps) {
+export function RoleFields({ roles, present }: RoleFieldsProps) {
   const [role, setRole] = useState(present?.role ?? roles[0]!)
   const choices = roles.map(one => [one, capitalized(one)] as const)
   return (
@@ -92,7 +90,7 @@ export function RoleFields({ roles, present, hasSites }: RoleFieldsProps) {
       <div onInput={event => setRole(valueIn(event) as MemberRole)}>
         <Field label="Role" name="role" choices={choices} value={role} hint={roleHints[role]} />
       </div>
-      {hasSites && (role === 'publisher' || role === 'viewer') && (
+      {(role === 'publisher' || role === 'viewer') && (
         <SiteFields sites={present?.sites} domains={present?.domains ?? []} />
       )}
     </>
