@@ -166,8 +166,8 @@ describe(`a server with the archive of release ${oldFormat.version}`, () => {
 
   test('is upgraded, and goes back only with its saved data', async () => {
     const backedUp = [...notes]
-    await follow('From release 0.5.0 or earlier', guest.run, /^tar/)
-    await follow('From release 0.5.0 or earlier', line => checksApplications(guest, line), /edge upgrade/)
+    await follow('Skip releases', guest.run, /^tar/)
+    await follow('Skip releases', line => checksApplications(guest, line), /edge upgrade/)
     assert.equal((await status()).version, next)
     await keepsNotes(notes)
     await refuses('inxt edge upgrade /opt/inxt/previous', /0\.4\.0 .* is too old to go back to/)

@@ -7,6 +7,7 @@ import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { temporaryFolder } from '../harness/place.ts'
 import { earlier, earlierFolder, releasesFolder, version } from '../installation/releases.ts'
+import { commandsIn } from '../manual/commands-in.ts'
 import { stepsIn } from '../manual/examples.ts'
 import { bootMachine } from '../platforms/container.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
@@ -33,8 +34,10 @@ await machine.run('mkdir mysite; echo Hello >mysite/index.html; inxt publish ./m
 
 const server = { address, run: (line: string) => machine.attempt(line, { timeoutMs: 900_000 }) }
 const visit = `curl -sk --connect-to ::${address}: https://mysite.cdn.example.org/`
-for (const section of ['Upgrade a server', `Go back to ${earlier.version}`]) {
-  for (const step of await stepsIn('upgrade.md', section))
-    await follow(server, step, { before: 'sudo() { "$@"; };' })
-  assert.equal(await machine.run(visit), 'Hello\n')
-}
+for (const step of await stepsIn('upgrade.md', 'Upgrade a server'))
+  await follow(server, step, { before: 'sudo() { "$@"; };' })
+assert.equal(await machine.run(visit), 'Hello\n')
+for (const line of await commandsIn('installation.md', 'Go back'))
+  if (!line.includes('runtime')) await machine.run(line.replace(/^sudo /, ''))
+assert.match(await machine.run('inxt --version'), new RegExp(`^${earlier.version}`))
+assert.equal(await machine.run(`${visit} --retry 30 --retry-all-errors --retry-delay 1`), 'Hello\n')

@@ -1,5 +1,4 @@
-// Rules protect their pages while a network is upgraded, mixed and taken back to the previous release. Meanwhile the
-// network remembers the features of a stopped edge.
+// Rules protect their pages while a network is upgraded, mixed and taken back to the previous release.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -24,7 +23,8 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   const ada = (program: string, words: string, input?: string) => servers.inxt(program, 'ada', words, input)
   await servers.startEdge(earlier, first, create)
   const enter = `edge join ${await servers.invite(earlier, first, 'edge')}`
-  await Promise.all([servers.startEdge(present, second, enter), servers.startEdge(earlier, third, enter)])
+  await Promise.all([second, third].map(address => servers.startEdge(earlier, address, enter)))
+  await servers.startEdge(present, second, enter)
   await ada(earlier, `network join ${await servers.invite(earlier, first, 'administrator')} --as ada`)
   mkdirSync(join(servers.folder, 'corp'))
   for (const file of ['index.html', 'form.txt', ...pages.map(page => `${page}.txt`)])
@@ -34,7 +34,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await ada(earlier, 'rule add corp limit 6000/min --ban 1h --yes')
   await ada(present, block('mixed'))
 
-  beginStage('a stopped edge of the earlier release is remembered, and gets the rule that it missed')
+  beginStage('a stopped edge of the earlier release gets the rule that it missed')
   await servers.startEdge(present, first, create)
   // A restarted sequencer makes its first change only when it has heard all edges.
   await servers.invite(present, first, 'publisher')
@@ -66,18 +66,21 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await ada(present, 'network device link')
   await ada(present, 'domain add other.test --yes')
 
-  await servers.stopAll()
-  for (const program of [earlier, present]) {
-    beginStage(`the ${program === earlier ? 'earlier' : 'present'} release has all rules from its disk`)
-    await servers.startEdge(program, first, create)
-    await requireBlocked(first, pages)
-    assert.equal(await statusOf(first, '/form.txt'), formStatus)
-    const listed =
-      program === earlier
-        ? await ada(program, 'rule list corp')
-        : JSON.parse(await servers.refuses(program, 'ada', 'rule list corp', /The result may be incomplete/))
-    assert.deepEqual(listed.rules, rules)
+  await servers.startEdge(present, third, enter)
+
+  for (const address of [third, second, first]) {
+    beginStage(`${address} goes back, and gets the later rules from the other edges`)
+    await servers.stopEdge(address)
+    await servers.inxt(present, address, 'edge restore --before-upgrade')
+    await servers.startEdge(earlier, address, address === first ? create : enter)
+    await until(`${address} has all rules, and the password`, 60_000, async () => {
+      await requireBlocked(address, pages)
+      assert.equal(await statusOf(address, '/form.txt'), formStatus)
+      return true
+    })
   }
+  assert.deepEqual((await ada(earlier, 'rule list corp')).rules, rules)
+  await ada(earlier, 'publish corp gone-back --yes')
 }
 
 async function statusOf(address: string, path: string): Promise<number> {

@@ -65,5 +65,5 @@ export async function upgradePrivateNetwork(earlier: string, stack: AsyncDisposa
   await work(earlier, 'all-upgraded-earlier-client')
   await ada.deploy(earlier, 'earlier-command')
   await ada.deploy(earlier, 'earlier-library', 'library')
-  for (const line of lastCommands) await ada.command(earlier, line)
+  for (const program of [earlier, present]) for (const line of lastCommands) await ada.command(program, line)
 }
