@@ -130,7 +130,8 @@ describe('docs', () => {
         'services|migrations|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
       ].join('|')
       for (const [, path] of text.matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+\\.\\w+)\``, 'g'))) {
-        if (!existsSync(join(root, path!))) problems.push(`${page}: ${path}`)
+        // SQL in migrations/ belongs to the reader's project.
+        if (!path!.endsWith('.sql') && !existsSync(join(root, path!))) problems.push(`${page}: ${path}`)
       }
     }
     assert.deepEqual(problems, [])

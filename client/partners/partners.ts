@@ -147,10 +147,6 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
     const uncopied = zones.filter(({ state }) => state === 'behind').map(({ name }) => name)
     const network = { ...request.network, edges: await edgesInRegistry(chain) }
     const failures = await beginLogs(chain, network, uncopied)
-    if (request.allDomains && !added.hasAllDomains)
-      failures.push(
-        'later domains are not included, because an edge runs release 0.6.0: upgrade it, and repeat this',
-      )
     let last = added
     await poll({ withinMs: firstCopiesMs, pauseMs: 1000 }, async () => {
       const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
