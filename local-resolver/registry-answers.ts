@@ -145,7 +145,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
   }
 }
 
-/** Source of a record in a network that requires keys. Saved names have this text. */
+/** Source of a record in a private network. Saved names have this text. */
 export const withoutProof = 'checked by an edge'
 
 /** Returns whether a storage proof shows the name with the version of its site. */

@@ -69,7 +69,7 @@ export type RouteDefinition = Access &
     readonly isAtSuffix?: true
     /** In a private team, only edges may call it, and members who may see the previews of `<name>`. */
     readonly isForTeam?: true
-    /** A private network that requires keys refuses callers without one (base/io/key-proofs.ts). */
+    /** A private network refuses callers without one (base/io/key-proofs.ts). */
     readonly needsKey?: true
     /** Protocol that takes over the connection if the request names it in `Upgrade`. */
     readonly upgrade?: string

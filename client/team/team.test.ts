@@ -251,7 +251,6 @@ describe('the administration of a private network', () => {
     assert.deepEqual([await rightsOf('kim'), (await member('kim')).domains], [['publisher', []], domains])
     await kim.send(teamCall({ kind: 'domainsAdded', domains: ['d39.example'] }))
     const same = { member: 'kim', role: 'publisher', sites: [], domains } as const
-    assert.ok((await setRole(chain, ada, same)).block, 'release 0.6.0 needs a grant to the member itself')
     assert.equal((await setRole(chain, ada, same)).block, undefined)
     const denied = { code: 'access/denied' }
     const other = { domains: ['other.example'] }

@@ -77,7 +77,6 @@ export function openPrivacy({
     notesOf: label => otherVersions.kept.signedNotesOf(label).map(({ note, by }) => ({ ...note, by })),
     zones: () => zones.roots(),
     isRestricted,
-    requiresKeys: () => keys.isOn(),
     convertedAt: () => convertedAt(roster()),
     files: siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal })),
     async hasFile(text, path, signal) {

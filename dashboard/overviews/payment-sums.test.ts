@@ -41,7 +41,7 @@ test('a row of a day has the receipts of each edge, which add up to it', () => {
   const [second, first] = useByDay(edges, 2 * day)
   assert.deepEqual([second!.day, second!.wei, first!.wei], ['1970-01-02', '5', '9'])
   assert.deepEqual(first!.receipts, [
-    { edge: '192.0.2.1', payer: '0xa', unit: 'bytes', amount: 2000, wei: '7', isConfirmed: false },
-    { edge: '192.0.2.2', payer: '0xa', unit: 'bytes', amount: 1000, wei: '2', isConfirmed: false },
+    { edge: '192.0.2.1', payer: '0xa', unit: 'bytes', amount: 2000, wei: '7' },
+    { edge: '192.0.2.2', payer: '0xa', unit: 'bytes', amount: 1000, wei: '2' },
   ])
 })

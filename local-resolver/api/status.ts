@@ -20,7 +20,7 @@ const provedName = v.object({
   isRegistered: v.boolean(),
   isProved: about(
     v.optional(v.boolean()),
-    'False in a network that requires keys, and for a site that follows a source.',
+    'False in a private network, and for a site that follows a source.',
   ),
   block: about(v.number(), 'The block whose state has the name.'),
   source: v.string(),

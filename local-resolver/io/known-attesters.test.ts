@@ -29,7 +29,8 @@ test('a lapsed entry attests if its edge has answered lately, also after a resta
       join(folder.path, 'witnesses.json'),
       'place',
       { edges: async () => edges, draw },
-      async ({ address }) => (address === answering ? { height: 1, names: '', claims: '' } : undefined),
+      async ({ address }) =>
+        address === answering ? { height: 1, names: '', claims: '', edges: '' } : undefined,
       { log, stack },
     )
     await eventually('the draw', () => isDrawn && attesters.drawn().length > 0)

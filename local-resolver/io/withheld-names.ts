@@ -1,4 +1,4 @@
-// Names of a private network that requires keys. A resolver has none, so it gets neither storage proofs nor zones, and
+// Names of a private network. A resolver has no key, so it gets neither storage proofs nor zones, and
 // asks the edges about one name at a time.
 
 import { nameMethod } from '../../registry-contract/built-in/public-methods.ts'

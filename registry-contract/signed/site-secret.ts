@@ -11,7 +11,7 @@ import { signerOfText } from './signed-text.ts'
 export const secretBytesMax = 8192
 /** Purpose under which secrets are sealed for an edge (overlay/io/sealed-box.ts). */
 export const secretsPurpose = 'secrets'
-/** Name prefix of secrets for previews. Edges of release 0.2.0 drop such secrets. */
+/** Name prefix of secrets for previews. */
 export const previewMark = 'preview:'
 const keyPattern = /^(preview:)?[A-Za-z_]\w{0,99}$/
 
@@ -22,7 +22,7 @@ const siteSecret = v.object({
   value: v.nullable(v.pipe(v.string(), v.maxBytes(secretBytesMax))),
   /** In ms since the epoch, within the range of a Date. */
   at: v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(8.64e15)),
-  /** Secrets for edges of release 0.2.0 name no network. */
+  /** Absent in secrets that were signed for release 0.2.0, which edges still store. */
   network: v.optional(v.pipe(v.string(), v.maxLength(100))),
   signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
 })

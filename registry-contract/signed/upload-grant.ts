@@ -22,10 +22,7 @@ export interface Grant {
   readonly root: string
   /** Expiry of the grant. */
   readonly untilAt: number
-  /**
-   * Grants for uploads have no holder, because edges pass them on. Those of release 0.2.0 have none either, and nor
-   * have those for smoke tests up to release 0.5.0.
-   */
+  /** Grants for uploads have no holder, because edges pass them on. */
   readonly holder?: GrantHolder | undefined
   /** Hexadecimal with 0x: 65 bytes from a key, or whatever an owning contract accepts (ERC-1271). */
   readonly signature: string

@@ -60,15 +60,16 @@ function setUp() {
       seen.wakes++
       read()
     },
-    digests: async () => ({ names: own.proved || namesAt(own.height), claims: '' }),
+    digests: async () => ({ names: own.proved || namesAt(own.height), claims: '', edges: '' }),
     attesters: () => Array.from({ length: 6 }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 })),
     liveAttesters: () => 6 - world.dead,
     async ask({ peer }) {
       seen.asks++
       if (Number(peer) < world.silent) return undefined
-      if (Number(peer) < world.frozen) return { height: own.height, names: namesAt(own.height), claims: '' }
-      if (Number(peer) < world.liars) return { height: 1e9, names: 'invented', claims: '' }
-      return { height: top(), names: namesAt(top()), claims: world.claims }
+      if (Number(peer) < world.frozen)
+        return { height: own.height, names: namesAt(own.height), claims: '', edges: '' }
+      if (Number(peer) < world.liars) return { height: 1e9, names: 'invented', claims: '', edges: '' }
+      return { height: top(), names: namesAt(top()), claims: world.claims, edges: '' }
     },
     canAttest: answers => answers >= 4,
     async complete() {

@@ -70,10 +70,9 @@ for (const [part, differs] of [
     assert.deepEqual([missed.isInDoubt(), seen.recent, seen.history], [false, 1, 0])
   })
 
-test('digests of other blocks, and a missing digest of edges, say nothing', async () => {
+test('digests of other blocks say nothing', async () => {
   const { missed } = setUp(['shop'])
   for (const height of [89, 101]) await missed.note(attester, { ...same, names: 'x', height })
-  await missed.note(attester, { ...same, edges: undefined })
   assert.ok(!missed.isInDoubt())
 })
 

@@ -96,8 +96,7 @@ export class MissedEvents {
     if (this.#inquiry !== undefined || view.height < from || view.height > to) return
     if (now() < (this.#ignored.get(attester.peer)?.until ?? 0)) return
     const hasOtherNames = view.names !== own.names
-    // Edges of earlier releases send no digest of the edges.
-    const hasEntries = view.claims !== own.claims || (view.edges ?? own.edges) !== own.edges
+    const hasEntries = view.claims !== own.claims || view.edges !== own.edges
     if (!hasOtherNames && !hasEntries) return
     const reported = { attester, hasOtherNames, parts: { labels: [], hasEntries }, isProven: false }
     this.#inquiry = { ...reported, since: now(), next: 'compare', dueAt: 0 }

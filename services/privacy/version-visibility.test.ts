@@ -19,12 +19,7 @@ const contents: Record<string, Record<string, string>> = {
   encryptedCode: { '_functions.json': '{ "private": { "keyId": "a" } }' },
 }
 
-function visibilityOf(
-  live: string,
-  notes: Partial<VersionNote>[] = [],
-  absent = new Set<string>(),
-  requiresKeys = false,
-) {
+function visibilityOf(live: string, notes: Partial<VersionNote>[] = [], absent = new Set<string>()) {
   return new VersionVisibility({
     sites: () => [
       ['site', live],
@@ -32,7 +27,6 @@ function visibilityOf(
     ],
     isRestricted: label => label === 'staff',
     notesOf: label => (label === 'site' ? (notes as VersionNote[]) : []),
-    requiresKeys: () => requiresKeys,
     zones: () => ['zone'],
     convertedAt: () => foundedAt,
     hasFile: async (root, path) => root === path || contents[root]?.[path] !== undefined,
@@ -46,15 +40,11 @@ function visibilityOf(
   })
 }
 
-test('applications always need a key, and zones once the network requires keys', async () => {
-  const audiences = (requiresKeys: boolean) =>
-    Promise.all(
-      ['files', 'zone', 'application', 'password'].map(root =>
-        visibilityOf(root, [], new Set(), requiresKeys).audienceOf(root),
-      ),
-    )
-  assert.deepEqual(await audiences(false), ['anybody', 'anybody', 'keys', 'site'])
-  assert.deepEqual(await audiences(true), ['anybody', 'keys', 'keys', 'site'])
+test('applications and zones need a key', async () => {
+  const audiences = ['files', 'zone', 'application', 'password'].map(root =>
+    visibilityOf(root).audienceOf(root),
+  )
+  assert.deepEqual(await Promise.all(audiences), ['anybody', 'keys', 'keys', 'site'])
 })
 
 test('the pages of a live version are public unless it keeps visitors out or has readable code', async () => {

@@ -2,7 +2,7 @@
 //
 // A version is public if it is live, or a preview from before the network became a team, and nothing in it or in the
 // live version or the rules of its site needs protection. If it has rule files, only its pages are public, and its
-// blocks are for keys with a right to its site. Zones are public, unless the network requires keys.
+// blocks are for keys with a right to its site. Zones need a key too.
 
 import * as v from 'valibot'
 import { validFileText } from '../../base/bytes.ts'
@@ -26,7 +26,6 @@ export interface VersionSources {
   readonly zones: () => Iterable<string>
   /** Whether the rules of a site keep visitors out, or are unknown. */
   readonly isRestricted: (label: string) => boolean
-  readonly requiresKeys: () => boolean
   /** Previews with an earlier date are public. */
   readonly convertedAt: () => number
   readonly files: SiteFiles
@@ -84,7 +83,7 @@ export class VersionVisibility {
   /** Returns who may read a version: anybody, keys with any right to its site, or those that may see its versions. */
   async audienceOf(root: string): Promise<'anybody' | 'keys' | 'site'> {
     const isZone = (this.#index ??= this.#readIndex()).zones.has(root)
-    if (isZone) return this.#sources.requiresKeys() ? 'keys' : 'anybody'
+    if (isZone) return 'keys'
     if (!(await this.#isUnprotected(root))) return 'site'
     return (await this.#settingsFilesOf(root)).length > 0 ? 'keys' : 'anybody'
   }

@@ -35,16 +35,17 @@ interface Options {
   readonly engine: 'auto' | 'off'
   /** The PATH of the edge. */
   readonly path?: string
+  readonly archive?: RecordedFile
   readonly beforeStart?: (folder: string, run: sample.RunCommand) => Promise<void>
 }
 
 export async function openReleasedNetwork(
   version: string,
-  { engine, path = process.env['PATH'], beforeStart }: Options,
+  { engine, path = process.env['PATH'], archive = 'data.tar.gz', beforeStart }: Options,
   stack: AsyncDisposableStack,
 ) {
   const folder = await temporaryFolder('released', stack)
-  unpack(version, folder)
+  unpack(join(folderOfRelease(version), archive), folder)
   const config = join(folder, 'edge', 'edge.json')
   // Every recorded release has accepted this former name.
   const added = { 'redis.engine': engine, 'dns.slip': 3 }
@@ -95,14 +96,8 @@ export async function openReleasedNetwork(
   }
 }
 
-function unpack(version: string, folder: string): void {
-  execFileSync('tar', [
-    '-xzf',
-    join(folderOfRelease(version), 'data.tar.gz'),
-    '--no-same-owner',
-    '-C',
-    folder,
-  ])
+function unpack(archive: string, folder: string): void {
+  execFileSync('tar', ['-xzf', archive, '--no-same-owner', '-C', folder])
   for (const path of globSync('**/*.json', { cwd: folder })) {
     const file = join(folder, path)
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll(sample.folderMark, folder))

@@ -14,6 +14,7 @@ export type RecordedFile =
   | 'responses.json'
   | 'outputs.json'
   | 'data.tar.gz'
+  | 'without-team.tar.gz'
 
 // Test inputs: test/releases
 export const folderOfRelease = (version: string): string => join(import.meta.dirname, version)

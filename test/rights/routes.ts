@@ -1,4 +1,4 @@
-// Who may call the routes that name no action, in a private network that requires keys. The table is written by hand,
+// Who may call the routes that name no action, in a private network. The table is written by hand,
 // so that no new route is public by accident.
 
 import {

@@ -27,7 +27,7 @@ const parts = [
   { name: 'changed tag and format', from: oldFormat.commit, run: changeTagWithConversion },
 ].filter(({ name }) => new RegExp(values.only).test(name))
 const changesTag = new RegExp(values.only).test('changed tag')
-assert.ok(parts.length > 0 || changesTag, '--only matches none of open, private, conversion, tag and back.')
+assert.ok(parts.length > 0 || changesTag, '--only matches none of open, private, tag and back.')
 
 describe('an upgrade', () => {
   if (changesTag)

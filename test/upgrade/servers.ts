@@ -117,6 +117,6 @@ export class Servers {
   }
 }
 
-export function flagsOf(address: string): string {
+function flagsOf(address: string): string {
   return `--as edge${address.at(-1)} --set admin.port=948${address.at(-1)}`
 }

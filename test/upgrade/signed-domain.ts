@@ -9,7 +9,7 @@ import { fetchSite, pageText } from '../harness/visitor.ts'
 import { rootServer, type Servers, suffix } from './servers.ts'
 import { firstAnswer } from './visitors.ts'
 
-export const domain = 'corp.test'
+const domain = 'corp.test'
 const files = {
   'index.html': 'the company',
   '_functions.json': '{}',
@@ -54,7 +54,7 @@ export async function publishSignedDomain(
   return async order => assert.deepEqual(await read(order, anchor), expected)
 }
 
-export async function page(address: string, host: string, path: string): Promise<string> {
+async function page(address: string, host: string, path: string): Promise<string> {
   const { status, body } = await fetchSite({ address, httpPort: 80 }, host, path)
   return status === 200 ? `${status} ${body}` : pageText({ status, body })
 }

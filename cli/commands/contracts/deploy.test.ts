@@ -32,7 +32,7 @@ test('the JSON of the devnet preset has every contract of the first release', as
   t.after(() => anvil.stop())
   const wallet = join(folder.path, 'wallet.json')
   await writeFile(wallet, JSON.stringify({ mnemonic: devnetMnemonic, account: 0 }))
-  const words = `deploy --preset devnet --rpc ${anvil.url} --wallet ${wallet} --out ${folder.path} --yes --json`
+  const words = `network deploy --preset devnet --rpc ${anvil.url} --wallet ${wallet} --out ${folder.path} --yes --json`
   const program = join(import.meta.dirname, '..', '..', 'inxt.mjs')
   const { stdout } = await promisify(execFile)(process.execPath, [program, ...words.split(' ')])
   const { contracts } = JSON.parse(stdout)

@@ -114,7 +114,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
     stack.use(startResolverProxy(network, log))
   }
   const suffix = network?.addresses.suffix
-  // A private network may require keys at any time, and then gives a resolver no proofs.
+  // A private network gives a resolver no proofs.
   const source = network?.addresses.builtIn ? 'from the edges of this private network' : 'proved by the chain'
   const named = suffix === undefined ? 'none (see `inxt network`)' : `.${suffix}, ${source}`
   const labelsOf = (texts: readonly string[]): string =>

@@ -192,8 +192,6 @@ export class ChainHistory {
         )
         return `${block === 0 ? 'made the network' : 'converted the network to'} a team${chosen.join('')}`
       }
-      case 'keysRequired':
-        return 'made the network require keys'
       case 'domainsAdded':
         return `${change.owner === undefined ? 'added' : 'restored'} ${sitesText(change.domains)}`
       case 'domainsRemoved':
@@ -227,7 +225,7 @@ type OwnChange = Extract<RosterEvent, { kind: 'joined' | 'removed' | 'changed' }
 /** Invitations and deploy keys are described by their transactions, which say more. */
 function isOwnChange(event: RosterEvent): event is OwnChange {
   return event.kind === 'changed'
-    ? event.change.kind !== 'invited' && !(event.change.kind === 'keysRequired' && event.block === 0)
+    ? event.change.kind !== 'invited' && event.change.kind !== 'keysRequired'
     : ['joined', 'removed'].includes(event.kind)
 }
 

@@ -1,7 +1,7 @@
 // The one message with which edges keep their copies of the built-in chain equal, and what an edge learns from it.
 //
 // A request says how far its sender's copy reaches and which term it has promised; the response has the missing blocks.
-// A request to the sequencer also confirms the sender's newest block. Version 0.3.0 lacks the optional fields.
+// A request to the sequencer also confirms the sender's newest block.
 
 import { type KeyObject, randomUUID } from 'node:crypto'
 import * as v from 'valibot'

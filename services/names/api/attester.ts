@@ -16,7 +16,7 @@ const chainView = v.object({
   height: about(wholeNumber, 'Newest block that the edge has read.'),
   names: about(digest, 'Digest of all names at that block.'),
   claims: about(digest, 'Digest of all claims to domains.'),
-  edges: about(v.optional(digest), 'Short digest of all edges, which the signature does not cover.'),
+  edges: about(digest, 'Short digest of all edges, which the signature does not cover.'),
   sequence: about(v.optional(wholeNumber), 'Number of the last change of the name; 0 if it has none.'),
   hash: about(
     v.optional(hex(32)),

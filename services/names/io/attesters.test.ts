@@ -7,7 +7,7 @@ import { testKey } from '../../../overlay/testing-peers.ts'
 import { createAttestation, createAttesterClient, drawAttesters, signedView } from './attesters.ts'
 
 const block = { number: 7, hash: `0x${'ab'.repeat(32)}` }
-const view = { height: 9, names: '', claims: '', hash: block.hash }
+const view = { height: 9, names: '', claims: '', edges: '', hash: block.hash }
 const edgesOf = (length: number) =>
   Array.from({ length }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 }))
 
