@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { type Duplex, duplexPair } from 'node:stream'
+import { PassThrough } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { Fault } from '../base/fault.ts'
 import { silentLog } from '../base/io/log.ts'
+import type { Tunnel } from '../edge/semantics/message.ts'
 import { serve } from '../edge/serve-route.ts'
 import { callRoute } from '../edge/testing-routes.ts'
 import { belongTogether, hasEverActed } from '../registry-contract/names/rights.ts'
@@ -220,10 +222,6 @@ for (const [ending, end] of Object.entries(endings)) {
   test(`${ending} ends a session in an application, and its unused tickets`, async () => {
     const edge = createEdge()
     const { account, wallet } = edge.newKey(['command'], edge.clock.now() + 10_000)
-    let accept!: (from: { peer: string }, ticket: string) => (stream: Duplex) => void
-    Object.assign(edge.host.peers, {
-      channel: { listen: (_: string, listener: { accept: typeof accept }) => (accept = listener.accept) },
-    })
     let gone!: AbortSignal
     const routes = sessionRoutes(edge.host, () => ({ signal }) => {
       gone = signal
@@ -238,14 +236,16 @@ for (const [ending, end] of Object.entries(endings)) {
     const newTicket = async () =>
       ((await callRoute(routes, hostingApi.session, request)) as { ticket: string }).ticket
     const [used, unused] = [await newTicket(), await newTicket()]
-    const [stream] = duplexPair()
-    accept({ peer: holder.key }, used)(stream)
+    const open = (ticket: string) =>
+      callRoute(routes, hostingApi.sessionStream, { params: { ticket }, peer: holder.key }) as Promise<Tunnel>
+    const output = Promise.allSettled([buffer((await open(used))(new PassThrough()))])
     await edge.clock.pass(3000, 500)
     assert.equal(gone.aborted, false)
     await end(edge, account)
     await edge.clock.pass(1500, 500)
-    assert.deepEqual([stream.destroyed, gone.aborted], [true, true])
-    assert.throws(() => accept({ peer: holder.key }, unused), { code: 'access/denied' })
+    await output
+    assert.equal(gone.aborted, true)
+    await assert.rejects(open(unused), { code: 'access/denied' })
   })
 }
 

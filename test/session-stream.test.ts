@@ -22,7 +22,7 @@ test('a ticket opens one session over pinned TLS, and only for its holder', asyn
     isValid: () => true,
     record() {},
   })
-  const peers = { self: 'machine', channel: { listen() {} } }
+  const peers = { self: 'machine' }
   const host = { peers, publishers: { caller: 'publisher', check }, clock: realClock, log: silentLog }
   const routes = sessionRoutes(
     host as unknown as Host,

@@ -34,7 +34,7 @@ export interface PrivateWay<E> {
 
 const peerOf = (peerKey: string): PeerId => peerIdOf(fromHex(peerKey)!)
 
-export class PrivateEdges implements AsyncDisposable {
+export class PrivateEdges {
   readonly holder: GrantHolder
   readonly #registered: readonly Registered[]
   readonly #proven = new Set<Registered>()
@@ -71,8 +71,6 @@ export class PrivateEdges implements AsyncDisposable {
     const connect = () => this.#tryKeys(edge, connectToEdge)
     return { ...known, ...edge, peerKey: known?.peerKey, connect }
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {}
 
   /** Anybody can register any address, so several keys may claim one. */
   #claimsTo({ address, keys }: Edge): Registered[] {

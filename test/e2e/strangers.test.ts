@@ -194,7 +194,7 @@ describe('an unauthenticated client at a private network', () => {
   test('no route of the API has the marker, also not over the channel with a grant of a stranger', async () => {
     const [edge] = network.edges as [TeamEdge]
     await using chain = await openChainFor({ data: edge.data })
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const key = { privateKey: `0x${randomBytes(32).toString('hex')}` }
     const wallet = await createWallet({ rpc: chain.rpc, chainId: chain.addresses.chainId, key })
     const terms = {
@@ -446,7 +446,7 @@ describe('an unauthenticated client at a private network', () => {
       assert.match((await network.run('gus', line)).stderr, refusal, line)
 
     await using chain = await openChainFor({ data: network.edges[0]!.data })
-    await using channel = await PrivateEdges.open(chain)
+    const channel = await PrivateEdges.open(chain)
     const key = JSON.parse(await readFile(globSync(join(network.folder, 'gus/inxt/members/*'))[0]!, 'utf8'))
     const wallet = await createWallet({ rpc: chain.rpc, chainId: chain.addresses.chainId, key })
     const { root: linking, blocks } = await buildFixture({ 'index.html': folders.closed['plan.html'] })
