@@ -32,7 +32,7 @@ export const cacheSettings = {
     ...onOff,
     default: 'off',
     description:
-      "Whether the server given with --origin receives the visitor's Host header instead of its own name.",
+      "Whether the origin of `inxt serve proxy` receives the visitor's Host header instead of its own name.",
     advice: 'Turn it on if the origin serves several hosts or builds URLs from Host.',
   },
   'origin.restartWaitMs': {

@@ -177,7 +177,7 @@ contract TokenSale is ReentrancyGuardTransient {
         if (receivers_.team == address(0) || receivers_.company == address(0) || receivers_.bounty == address(0)) {
             revert AddressZero();
         }
-        // Most contracts without a function for ether reject this call. `inxt deploy` also tries it with ether.
+        // Most contracts without a function for ether reject this call. The deployment also tries it with ether.
         // solhint-disable-next-line avoid-low-level-calls
         (bool accepted,) = receivers_.company.call("");
         if (!accepted) revert CompanyRefusesEther(receivers_.company);
