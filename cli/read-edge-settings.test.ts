@@ -5,12 +5,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLog } from '../base/io/log.ts'
 import { edgeSettings } from '../client/server/edge-settings.ts'
-import { settingsFrom } from '../config/merge-settings.ts'
 import { mib } from '../config/setting-definition.ts'
 import { convertFolder } from '../migrations/convert-folder.ts'
 
 const folders = [
-  ['a new edge', undefined, 2 * mib],
+  ['a new edge', undefined, 500 * mib],
   ['an edge of release 0.4.0', 1, 2 * mib],
   ['an edge of release 0.5.0', 2, 500 * mib],
 ] as const
@@ -21,13 +20,15 @@ for (const [edge, format, expected] of folders)
     t.after(() => rm(data, { recursive: true }))
     if (format !== undefined) await writeFile(join(data, 'format.json'), JSON.stringify({ version: format }))
     const limitWith = async (...given: string[]): Promise<number> => {
-      const set = [`chain.addresses=${join(data, 'contracts.json')}`, ...given]
-      return (await edgeSettings({ data, preset: 'internet', set })).settings['functions.databaseBytesMax']
+      const set = [
+        `chain.addresses=${join(data, 'contracts.json')}`,
+        'functions.storeBytesMax=2MiB',
+        ...given,
+      ]
+      const read = () => edgeSettings({ data, preset: 'internet', set })
+      await convertFolder({ ...(await read()), folder: data, log: silentLog })
+      return (await read()).settings['functions.databaseBytesMax']
     }
-    for (const start of ['first start', 'second start']) {
-      await convertFolder({ folder: data, settings: settingsFrom([]), log: silentLog })
-      assert.equal(await limitWith('functions.storeBytesMax=2MiB'), expected, start)
-    }
-    assert.equal(await limitWith(), 500 * mib)
-    assert.equal(await limitWith('functions.storeBytesMax=2MiB', 'functions.databaseBytesMax=9MiB'), 9 * mib)
+    for (const start of ['first start', 'second start']) assert.equal(await limitWith(), expected, start)
+    assert.equal(await limitWith('functions.databaseBytesMax=9MiB'), 9 * mib)
   })

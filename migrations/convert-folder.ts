@@ -7,7 +7,7 @@ import type { Migration, OldFolder } from './migration.ts'
 
 /** A missing or damaged mark can stand for any format. Fault edge/not-upgraded. */
 export async function convertFolder(
-  given: Pick<OldFolder, 'folder' | 'settings' | 'log'>,
+  given: Omit<OldFolder, 'format' | 'damage'>,
   steps?: readonly Migration[],
 ): Promise<void> {
   const { folder, log } = given

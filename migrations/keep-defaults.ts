@@ -39,16 +39,16 @@ export const keepDefaults: Migration = async old => {
 
 async function defaultsOf(
   { format, isNew }: Origin,
-  { folder, settings }: OldFolder,
+  { folder, settings, names }: OldFolder,
 ): Promise<Partial<Settings>> {
   const kept: { -readonly [K in keyof Settings]?: Settings[K] } = {}
   // Up to 0.5.0, an origin got no request that a visitor had not made.
   if (format > 0) kept['origin.defaultCheck'] = 'off'
-  // Up to 0.9.0, a higher limit of stores also applied to databases. In 0.5.0, a lower one did not.
+  // Up to 0.9.0, a given or higher limit of stores also applied to databases. In 0.5.0, a lower one did not.
   const databaseBytes = settingDefinitions['functions.databaseBytesMax'].default
   const storeBytes = settings['functions.storeBytesMax']
-  if (format === 2 || storeBytes > databaseBytes)
-    kept['functions.databaseBytesMax'] = Math.max(databaseBytes, storeBytes)
+  if (storeBytes > databaseBytes || (names?.has('functions.storeBytesMax') && format !== 2))
+    kept['functions.databaseBytesMax'] = storeBytes
   if (isNew) return kept
   // Up to 0.7.0, these did not shrink with the machine. Lower ones would drop restore points and partners' copies.
   const today = privateDefaults(await measureMachine(folder))

@@ -10,6 +10,8 @@ export interface OldFolder {
   /** The version in its mark; undefined if that was missing or damaged, as in a new folder. */
   readonly format: number | undefined
   readonly settings: Settings
+  /** The settings that the operator has given. */
+  readonly names?: ReadonlySet<string>
   readonly damage: DamagedFiles
   readonly log: Log
 }

@@ -40,7 +40,7 @@ export async function lockEdgeFolder(folder: string): Promise<Unlock> {
   }
 }
 
-/** Resolves to the function that removes the lock. Faults: state/locked, config/unreadable, store/full. */
+/** Resolves to the function that removes the lock. Faults: state/*, config/unreadable, store/full. */
 export async function lockFolder(folder: string): Promise<Unlock> {
   const file = join(folder, 'lock')
   try {
@@ -51,7 +51,8 @@ export async function lockFolder(folder: string): Promise<Unlock> {
     if (await createLock(file, owner)) return () => rm(file, { force: true })
   } catch (cause) {
     if (cause instanceof Fault) throw cause
-    throw isDiskFull(cause) ? unwritten(folder, cause) : unreadable(folder, cause)
+    const isReadOnly = (cause as NodeJS.ErrnoException).code === 'EROFS'
+    throw isDiskFull(cause) || isReadOnly ? unwritten(folder, cause) : unreadable(folder, cause)
   }
   throw new Fault('state/locked', `${folder} is in use by another process that started just now`)
 }

@@ -33,12 +33,9 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
       hint: 'Specify a folder for its identity, content and state. `inxt serve` runs a single server without one.',
     })
   }
-  const given = await readSettings({ mayBeOld: true, ...options }, async (settings, names) => ({
-    ...(await networkDefaults(settings, data)),
-    ...(names.has('functions.storeBytesMax') && {
-      'functions.databaseBytesMax': settings['functions.storeBytesMax'],
-    }),
-  }))
+  const given = await readSettings({ mayBeOld: true, ...options }, settings =>
+    networkDefaults(settings, data),
+  )
   if (given.settings['chain.addresses'] === '') {
     throw new Fault(
       'config/invalid',

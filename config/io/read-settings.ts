@@ -35,7 +35,7 @@ export interface GivenSettings {
  */
 export async function readSettings(
   { preset, config, mayBeOld, set }: SettingsSources,
-  defaultsFor?: (given: Settings, givenNames: ReadonlySet<string>) => Promise<Partial<Settings>>,
+  defaultsFor?: (given: Settings) => Promise<Partial<Settings>>,
 ): Promise<GivenSettings> {
   const layers: Layer[] = []
   const repeated: RepeatedKey[] = []
@@ -49,8 +49,7 @@ export async function readSettings(
   }
   layers.push(assignmentLayer(set))
   const names = namesIn(layers)
-  if (defaultsFor)
-    layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers), names) })
+  if (defaultsFor) layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers)) })
   return { settings: settingsFrom(layers), names, converted, repeated }
 }
 

@@ -115,7 +115,7 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, attemp
   const upgrade = beginsUpgrade ? await beginUpgrade(data, log) : setup?.upgrade
   const unlock = await lockEdgeFolder(data)
   try {
-    await convertFolder({ folder: resolve(data), settings, log })
+    await convertFolder({ folder: resolve(data), settings, names: given.names, log })
     settings = await withKeptDefaults(given, data)
     // After a fault, `options.config` is the copy of the last settings.
     if (converted && !fault) await writeConverted(options.config!, converted, log)
