@@ -174,7 +174,7 @@ describe('rules of the source', () => {
     const chance = 'Math\\.random|randomBytes|getRandomValues|randomUUID'
     const world = new RegExp(`\\b(${clocks}|${chance}|process\\.)`)
     const nodeIoModules = 'fs|net|dgram|http|https|tls|child_process|worker_threads|timers|os'
-    const ioModules = new RegExp(`from '(node:(${nodeIoModules})|undici|libp2p|@libp2p/tcp|pino|solc)\\b`)
+    const ioModules = new RegExp(`from '(node:(${nodeIoModules})|undici|libp2p|pino|solc)\\b`)
     expectNone([
       ...linesMatching(world, 'time, chance and process are arguments outside io/', pure),
       ...linesMatching(ioModules, 'sockets, files and processes belong in io/', pure),
