@@ -109,9 +109,9 @@ export class EngineLimit {
     this.#pendingBytes += bytes
     try {
       const listing = this.#kept.commandsFor(key, expiresAt)
-      await Promise.all([this.#configure(), runInEngine(this.#client, request, listing)])
+      const [, result] = await Promise.all([this.#configure(), runInEngine(this.#client, request, listing)])
       this.#changedBytes += bytes
-      return {}
+      return result
     } catch (error) {
       throw isFault(error, 'store/full') ? this.#account.refuse() : error
     } finally {
