@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { isGone } from './incomplete-list.ts'
+import { isGone, mayServe } from './incomplete-list.ts'
 
 const silent = '192.0.2.99'
 
@@ -26,4 +26,13 @@ test('an edge is gone if gossip has forgotten it, or if it lives and gets no vis
   for (const view of ['unknown', 'alive'])
     for (const liar of ['dead', 'alive named'])
       assert.equal(isGoneFor(view, view, liar), true, `${view}, ${liar}`)
+})
+
+test('a missing edge counts for a site unless a signed list leaves it out', () => {
+  const registered = [{ addresses: [silent], peerKey: '0x01' }]
+  assert.equal(mayServe(silent, { keys: ['0x02'], at: 1 }, registered), false)
+  assert.equal(mayServe(silent, { keys: ['0x02', '0x01'], at: 1 }, registered), true)
+  assert.equal(mayServe(silent, { keys: ['0x02'], at: undefined }, registered), true)
+  assert.equal(mayServe(silent, undefined, registered), true)
+  assert.equal(mayServe(silent, { keys: ['0x02'], at: 1 }, []), true)
 })

@@ -74,7 +74,7 @@ export async function exportRequests(request: ExportRequest): Promise<ExportedRe
       }),
     )
     const exported = await mergePages(sources, request)
-    await reportMissingEdges(request, exported.edges.filter(hasFailed))
+    await reportMissingEdges(request, exported.edges.filter(hasFailed), [log.name])
     return { site: log.name, ...exported }
   })
 }

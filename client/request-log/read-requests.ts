@@ -100,7 +100,7 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
     const beginsLate = received.some(answer => stateOf(answer).beginsAt !== undefined)
     const publishedAt = beginsLate ? await firstPublishedAt(request, name).catch(withoutFault) : undefined
     const past = mergeRequests(name, received, terms.limit, publishedAt)
-    await reportMissingEdges(request, past.edges.filter(hasFailed))
+    await reportMissingEdges(request, past.edges.filter(hasFailed), [name])
     return past
   })
 }

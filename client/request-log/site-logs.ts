@@ -29,7 +29,7 @@ export function readLogs(request: SiteRequest): Promise<FunctionLogLine[]> {
       missing.push(edge)
     }
     const lines = await openFunctionLog({ ...log, onMissing })()
-    await reportMissingEdges(request, missing)
+    await reportMissingEdges(request, missing, [log.name])
     return lines
   })
 }

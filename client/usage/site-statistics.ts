@@ -147,7 +147,7 @@ export async function readStatistics(request: TrafficRequest): Promise<SiteStati
       ? [await siteStatistics({ ...asked, name: names[0]! })]
       : await statisticsOfSites(asked, names)
   const missing = all.flatMap(({ missingEdges }) => missingEdges)
-  await reportMissingEdges(request, missing)
+  await reportMissingEdges(request, missing, names)
   return all
 }
 
