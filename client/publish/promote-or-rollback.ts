@@ -85,7 +85,7 @@ export async function switchVersion(
   const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
-  await requireReadable(session, cid, request)
+  await requireReadable(session, cid, request, { isReturn })
   const { builtFor } = (await listPreviews()).find(preview => preview.cid === root) ?? {}
   // A rollback can name a preview too. A plain one may have the same files as an earlier version.
   if (!isReturn || (builtFor ?? previews) !== previews)

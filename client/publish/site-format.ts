@@ -12,18 +12,23 @@ import { siteFormat } from '../../edge/sites/rule-files.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Session, SessionOptions } from './publication-session.ts'
 
-/** Only warns with `skipTrial`, so that another operator's edge cannot stop a site. Faults: edge/failed, content/*. */
+/**
+ * Another operator's edge must not stop a site. So this only warns with `skipTrial`, and for a rollback on an open
+ * network, which has no such option. Faults: edge/failed, content/*.
+ */
 export async function requireReadable(
   { reports, blocks }: Pick<Session, 'reports' | 'blocks'>,
   root: CID,
   { skipTrial, onWarning }: Pick<SessionOptions, 'skipTrial' | 'onWarning'>,
+  { isReturn = false } = {},
 ): Promise<void> {
   const behind = reports.filter(({ status }) => status && (status.content.siteFormat ?? 0) < siteFormat)
   const part = behind.length > 0 && (await newestPartOf(blocks.get, root))
   if (!part) return
   const edges = listed(behind.map(({ edge }) => edge.address))
   const what = `${edges} cannot read the ${part} of this version, and would close the site`
-  if (skipTrial) return onWarning?.(`${what}.`)
+  const isOpen = behind.every(({ status }) => status!.chain.sequencer === undefined)
+  if (skipTrial || (isReturn && isOpen)) return onWarning?.(`${what}.`)
   throw new Fault('edge/failed', what, {
     meaning: 'The site is unchanged.',
     hint: upgradeHint(edges),
