@@ -81,8 +81,6 @@ export async function deployContracts(request: DeploymentRequest): Promise<Deplo
     suffix,
     file,
     replace,
-    // Scripts for the first release read `contracts.TokenSale`.
-    hasClosedSale: parameters.token.kind === 'deployer',
   }
   const plan = await planDeployment(deployment)
   request.onPlan?.({ ...plan, host: rpc.host, preset, parameters, suffix, file })

@@ -26,7 +26,7 @@ test('a preset never replaces the source of INXT that somebody chose', async () 
     await assert.rejects(parametersOf(options, 'devnet'), error => isFault(error, 'input/invalid'))
 })
 
-test('the JSON of the devnet preset has every contract of the first release', async t => {
+test('the JSON of the devnet preset has its contracts, and no sale', async t => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-deploy-'))
   const anvil = await startAnvil({ port: 0 })
   t.after(() => anvil.stop())
@@ -36,15 +36,9 @@ test('the JSON of the devnet preset has every contract of the first release', as
   const program = join(import.meta.dirname, '..', '..', 'inxt.mjs')
   const { stdout } = await promisify(execFile)(process.execPath, [program, ...words.split(' ')])
   const { contracts } = JSON.parse(stdout)
-  for (const name of [
-    'InxtToken',
-    'TokenSale',
-    'NameRegistry',
-    'NameRegistrar',
-    'EdgeRegistry',
-    'DomainClaims',
-  ])
+  for (const name of ['InxtToken', 'NameRegistry', 'NameRegistrar', 'EdgeRegistry', 'DomainClaims'])
     assert.match(contracts[name]?.address ?? name, /^0x[0-9a-f]{40}$/)
+  assert.equal(contracts.TokenSale, undefined)
 
   const inxt = (line: string) => promisify(execFile)(process.execPath, [program, ...line.split(' ')])
   const { file, profile: _profile, ...addresses } = JSON.parse(stdout)

@@ -51,8 +51,6 @@ export interface DeployOptions {
   readonly file: string
   /** Creates new contracts although the file has a finished deployment. */
   readonly replace?: boolean
-  /** Creates the closed sale of the white paper beside a token that the deployer mints. */
-  readonly hasClosedSale?: boolean
 }
 
 export interface PlannedStep extends Step<ContractName> {
@@ -197,7 +195,7 @@ function missingSteps(
   const coder = AbiCoder.defaultAbiCoder()
   const isNeeded: Partial<Record<ContractName, boolean>> = {
     InxtToken: token.kind !== 'existing',
-    TokenSale: token.kind === 'sale' || options.hasClosedSale === true,
+    TokenSale: token.kind === 'sale',
   }
   return planSteps({
     names: contractNames.filter(name => isNeeded[name] ?? true),
