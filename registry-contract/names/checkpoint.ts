@@ -32,7 +32,10 @@ interface Expected extends Bounds {
 /** Rows are written in the byte order of the machine, and so is this number: it differs for another byte order. */
 const magic = 0x494e5854
 const version = 3
-/** The version of the first release: one delegate, and edges without signatures. It is still read. */
+/**
+ * The version of release 0.1.0: one delegate, and edges without signatures. It is hashed, and cannot be discarded like
+ * a cache, because endpoints may have dropped the logs behind it.
+ */
 const firstVersion = 2
 /** Magic number, version, bytes of JSON, rows, bytes of labels, and three unused words. */
 const frameWords = 8

@@ -22,7 +22,7 @@ const siteSecret = v.object({
   value: v.nullable(v.pipe(v.string(), v.maxBytes(secretBytesMax))),
   /** In ms since the epoch, within the range of a Date. */
   at: v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(8.64e15)),
-  /** Absent in secrets that were signed for release 0.2.0, which edges still store. */
+  /** Absent in stored secrets that were signed for release 0.2.0. Only their signers could add it. */
   network: v.optional(v.pipe(v.string(), v.maxLength(100))),
   signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
 })

@@ -1,5 +1,5 @@
-// An encrypted connection to an edge through its HTTP port. Machines behind routers use it for their tunnels, and edges
-// of release 0.2.0 for applications. Current edges use overlay/io/peer-channel.ts with each other.
+// An encrypted connection to an edge through its HTTP port. Machines behind routers use it for their tunnels. Edges
+// use overlay/io/peer-channel.ts with each other.
 //
 // The connection begins as an HTTP request with `Upgrade`. Its Authorization field contains a fresh key, encrypted for
 // the asked edge and signed by the asking one. TLS with that key (RFC 4279) follows, so no certificate is needed.

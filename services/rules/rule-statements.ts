@@ -85,10 +85,7 @@ export function requireRoom(label: string, changes: readonly AnyChange[], now: n
   const patterns = conditionNames.filter(name => conditionTraits[name].isPattern)
   const entries = rules.filter(isUnderstood).flatMap(({ rule }) => {
     const { when, unless } = decodeRule(rule!)
-    // Edges of release 0.6.0 count the paths as they are stored.
-    return [{ ...when, paths: rule!.when?.paths }, { ...unless }].flatMap(lists =>
-      patterns.flatMap<unknown>(name => lists[name] ?? []),
-    )
+    return [when, unless].flatMap(lists => patterns.flatMap<unknown>(name => lists?.[name] ?? []))
   })
   const uses = [
     [rules.length, ruleLimits.rulesMax, 'rules'],

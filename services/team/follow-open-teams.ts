@@ -2,7 +2,7 @@
 //
 // The registry's request for logs also shows whether a team has changed, so an idle chain costs almost no further
 // request. The changes themselves come from the contract's storage, and have a file of their own. A deployment can
-// therefore get the contract later, and the registry's checkpoint stays as released edges know it.
+// therefore get the contract later.
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'

@@ -4,6 +4,7 @@ import { Fault } from '../../../base/fault.ts'
 import { amountText, priceText } from '../../../base/text/token-amount.ts'
 import { changeShop } from '../../../client/contracts/change-shop.ts'
 import { buyInxt } from '../../../client/wallet/buy-inxt.ts'
+import { outdatedContracts } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readShop, readShopPrice, shopAddress } from '../../../registry-contract/io/wallet/token-shop.ts'
 import { payerOf, type SendingOptions } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
@@ -25,10 +26,11 @@ export async function shop(options: ShopOptions): Promise<void> {
   await using chain = await openChainFor(options)
   const { addresses, reader } = chain
   const address = shopAddress(addresses)
-  if (address === undefined)
+  if (addresses.builtIn)
     throw new Fault('input/invalid', 'This network cannot have a shop.', {
-      hint: addresses.builtIn ? 'A private network needs no INXT.' : 'It was deployed by an earlier release.',
+      hint: 'A private network needs no INXT.',
     })
+  if (address === undefined) throw outdatedContracts('shops')
   if (amount !== undefined) {
     const found = await readShop(reader, addresses)
     if (found === undefined)

@@ -37,7 +37,7 @@ function creationCode({ contracts: { InxtToken, Treasury } }: Addresses): string
   return shopCode + AbiCoder.defaultAbiCoder().encode(['address', 'address'], values).slice(2)
 }
 
-/** Returns undefined for a network that cannot have a shop: a private one, or one of the first release. */
+/** Returns undefined for a network that cannot have a shop: a private one, or one without a treasury. */
 export function shopAddress(addresses: Addresses): string | undefined {
   if (addresses.builtIn !== undefined || addresses.contracts.Treasury === undefined) return undefined
   return getCreate2Address(factory, salt, keccak256(creationCode(addresses))).toLowerCase()

@@ -8,7 +8,7 @@
 //   volumes/<tenure>/<n>   the output of `btrfs send`, in parts, because tar needs each size in advance
 //   SHA256SUMS             the hash of every other file, for `sha256sum -c`
 //
-// Release 0.3.0 wrote format 1, without the last three.
+// An archive cannot be rewritten, so format 1 of release 0.3.0 is read too. It lacks the last three.
 
 import { createHash } from 'node:crypto'
 import { mkdir, open, stat } from 'node:fs/promises'
@@ -30,7 +30,7 @@ const sumsName = 'SHA256SUMS'
 const gzipMagic = 0x1f8b
 
 const fileName = v.pipe(v.string(), v.regex(/^\w[\w.-]*$/))
-/** Release 0.6.0 wrote no `names`. */
+/** An archive of release 0.6.0 has no `names`. */
 const savedVolumes = v.object({ tenure: fileName, copy, names: v.optional(v.array(fileName)) })
 
 const manifestSchema = v.object({

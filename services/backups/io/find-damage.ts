@@ -55,7 +55,7 @@ const databaseChecks: readonly Check[] = [
   ],
 ]
 
-/** Opening the tables of release 0.4.0 would migrate them, and that release could not restore the backup. */
+/** An archived backup of release 0.4.0 has no checksums to verify, and opening its tables would change them. */
 function lacksChecksums(path: string, table: string, formerLastColumn: string): boolean {
   using database = new DatabaseSync(path)
   database.exec('PRAGMA locking_mode = EXCLUSIVE')

@@ -120,7 +120,7 @@ export function* decodeRecords(parts: Iterable<Uint8Array>): Generator<PageRecor
 }
 
 function recordOf(key: string, value: Buffer | undefined): PageRecord | undefined {
-  // Release 0.4.0 logs the expiry of these two as a deletion.
+  // A log of release 0.4.0, which a peer or a backup may bring, has the expiry of these two as a deletion.
   if (key === 'point') return value && { kind: key, point: parseJson(pointSchema, `${value}`, ...where) }
   if (key === 'dropped') return value && { kind: key, upTo: parseJson(wholeNumber, `${value}`, ...where) }
   const [kind, database, digits] = key.split(' ')
