@@ -187,7 +187,7 @@ function nameServersAt(network: TestNetwork, { host, trust }: Edge): () => strin
   return () => [...new Set(['a', 'b'].flatMap(behind).map(address => address.at(-1)))].sort().join('')
 }
 
-test('only trusted edges are name servers of an unsigned domain, unless all of them have left', async () => {
+test('only trusted edges are name servers of an unsigned domain, unless none of them is alive', async () => {
   const { network, start, sign } = setUp()
   const [edge] = [await start(1), await start(2), await start(3)]
   network.owners.set('shop', owner)
@@ -196,10 +196,10 @@ test('only trusted edges are name servers of an unsigned domain, unless all of t
   const list = sign([1, 3])
   await edge.send(list)
   assert.equal(nameServers(), '13')
-  const registered = edge.host.peers.registered()
-  edge.host.peers.registered = () => registered.filter(({ peerKey }) => !list.edges.includes(peerKey))
-  Object.assign(edge.host.registry, { edges: edge.host.peers.registered })
-  assert.equal(nameServers(), '123')
+  await network.stop(3)
+  assert.equal(nameServers(), '1')
+  await edge.send(sign([3]))
+  assert.equal(nameServers(), '12')
 })
 
 test('only trusted edges get a rule that admits by a secret, and all edges get the others', async () => {

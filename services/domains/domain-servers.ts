@@ -36,7 +36,7 @@ export class DomainServers {
     this.#trust = trust
     this.#forgetIfChainChanged = memoizePair(
       () => host.registry.claims(),
-      () => host.registry.edges(),
+      host.peers.live,
       () => this.trustChanged(),
     )
     this.#host = host
@@ -119,7 +119,7 @@ export class DomainServers {
       if (listed !== undefined) admitted.set(tokenOfLog(log.id), listed)
     }
     for (const { name, owner, token } of this.#trust ? this.#host.registry.claims() : []) {
-      const listed = this.#admittedOf({ domain: name, owner })
+      const listed = this.#admittedOf({ domain: name, owner }, this.#host.peers.live())
       if (listed !== undefined) admitted.set(token, listed)
     }
     return (this.#admitted = admitted)
@@ -145,14 +145,17 @@ export class DomainServers {
   }
 
   /** A name server can get a certificate for the domain, so an unsigned zone needs trusted ones too. */
-  #admittedOf(id: Claimant): readonly string[] | undefined {
+  #admittedOf(
+    id: Claimant,
+    edges: Parameters<typeof trustedServers>[1] = this.#host.peers.registered(),
+  ): readonly string[] | undefined {
     const log = this.#logs.find(id)
     if (log?.settings.edges !== undefined || !this.#trust) return log && this.#logs.admittedBy(log)
     const keys = admittedOnOpenNetwork(
       this.#host,
       this.#trust,
     )({ id: { ...id, network: this.#host.networkId }, settings: {} })
-    return this.#trust.isIntact() ? trustedServers(keys, this.#host.peers.registered()) : keys
+    return this.#trust.isIntact() ? trustedServers(keys, edges) : keys
   }
 }
 
