@@ -46,15 +46,19 @@ export async function openServices(
     return secretsInStore(host)(store)
   })
   const proxy = openProxyService(host, keyValue.homeOf)
+  const tunnelOrigins = openTunnelOrigins(host, discovery.carriers)
+  const functions = await openFunctions(host, keyValue, proxy.proxy?.shieldOf)
   return combineServices({
     payments,
     discovery,
     domains,
     trust: trust ? { routes: trustRoutes(host, trust) } : {},
     keyValue,
-    tunnelOrigins: openTunnelOrigins(host, discovery.carriers),
-    functions: await openFunctions(host, keyValue, proxy.proxy?.shieldOf),
-    hosting: await openHosting(host, keyValue.acceptClient, checks),
+    tunnelOrigins,
+    functions,
+    hosting: await openHosting(host, keyValue.acceptClient, checks, (site, ...file) =>
+      functions.privateVersions.ruleFileOf(host.tenures.keyOf(site), ...file),
+    ),
     handover: await openHandover(host),
     proxy,
     requestLog: openRequestLog(host),

@@ -298,7 +298,7 @@ class Deployment {
       if (!project.compose.callers?.includes(site))
         this.#remark(
           'warning',
-          `${site} is closed while it is less protected than ${name}: ` +
+          `${site} lacks the rules of ${name}, and is closed if these protect that whole site: ` +
             `run \`inxt proxy ${site} --rules FILE\`, or list it in x-inxt.callers to keep it open`,
         )
   }

@@ -1,7 +1,7 @@
 // Asks before a rule of an application's site closes its further ingresses (services/hosting/callers.ts).
 
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { protectionLevel } from '../../edge/rules/protection-level.ts'
+import { protectsWholeSite } from '../../edge/rules/protection-level.ts'
 import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { isInForce } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
@@ -13,8 +13,7 @@ export async function confirmClosedIngresses(
   name: string,
   rule: SiteRule,
 ): Promise<string[]> {
-  const level = protectionLevel(rule)
-  if (level === 0) return []
+  if (!protectsWholeSite(rule)) return []
   const { readBefore } = await import('../hosting/read-application.ts')
   const application = await readBefore(request.network, name, request.openWallet).catch(withoutFault)
   const closed: string[] = []
@@ -22,8 +21,8 @@ export async function confirmClosedIngresses(
     const site = `${name}-${ingress.name}`
     if (application!.callers?.includes(site)) continue
     const own = await withRuleEdges({ ...request, site }, 'logs', edges => edges.read()).catch(withoutFault)
-    if (own?.changes.some(one => isInForce(one, Date.now()) && protectionLevel(one.rule!) >= level)) continue
-    const what = `The rule closes the ingress ${site}, unless that has a rule that protects as much.`
+    if (own?.changes.some(one => isInForce(one, Date.now()) && protectsWholeSite(one.rule!))) continue
+    const what = `The rule closes the ingress ${site}, unless that has a rule that protects all of it.`
     const hint = `Add such a rule to ${site}. To keep it open, list it in x-inxt.callers and deploy.`
     if (!(await request.ask?.({ kind: 'consent', details: [what, hint], text: `Close ${site}?` })))
       throw new Fault('input/declined', `${what} Nothing was changed.`, { hint })

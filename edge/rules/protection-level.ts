@@ -17,12 +17,9 @@ export const isForInsiders = ({ action, unless }: Rule): boolean =>
 export const hidesPaths = ({ action, when = {} }: Rule): boolean =>
   action === 'block' && when.paths !== undefined && !selectsVisitors(when) && when.headers === undefined
 
-export const protectionLevels = { none: 0, part: 1, whole: 2 } as const
-
-/** Returns how much of a site the rule makes private. With `hosts`, its owner has left the pages open elsewhere. */
-export function protectionLevel(rule: Rule): number {
+/** With `hosts`, the rule's owner has left the pages open elsewhere. */
+export function protectsWholeSite(rule: Rule): boolean {
   const { paths = ['/'], ...others }: Lists = rule.when ?? {}
-  if (others.hosts || !(isForInsiders(rule) || hidesPaths(rule))) return protectionLevels.none
   const isWhole = paths.some(path => path === '/' || path === '/*') && !Object.values(others).some(Boolean)
-  return isWhole ? protectionLevels.whole : protectionLevels.part
+  return isWhole && (isForInsiders(rule) || hidesPaths(rule))
 }

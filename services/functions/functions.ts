@@ -40,7 +40,7 @@ export async function openFunctions(
   host: Host,
   { store, values, watch, keysOf: ownKeysOf, internalKeysOf, checkedStores, homeOf }: KeyValueService,
   shieldOf?: FunctionSources['shieldOf'],
-): Promise<Service> {
+): Promise<Service & Pick<FunctionRunner, 'privateVersions'>> {
   const objectsOf = await openObjects(host, internalKeysOf)
   const { settings, stack, sites, peers, clock, date, log } = host
   const othersOf = (label: string): readonly Peer[] =>
@@ -141,6 +141,7 @@ export async function openFunctions(
     return Object.values(options?.buckets ?? {})
   }
   return {
+    privateVersions: functions.privateVersions,
     functions: functionService(functions, { nearest, connect }),
     routes: {
       ...secretRoutes(host, secrets),

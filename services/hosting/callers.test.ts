@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
 import { packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { SiteRule } from '../../edge/rules/site-rule.ts'
+import { placeholderOf } from '../../edge/sites/encrypted-rules.ts'
 import { createCallerCheck } from './callers.ts'
 import { readCompose } from './compose/compose-file.ts'
 
@@ -52,14 +53,15 @@ for (const [site, target, refusal] of calls)
 
 const login = { action: 'password', secret: 'STAFF' } as const
 const admin = { ...login, when: { paths: ['/admin'] } }
+const encrypted = 'encrypted '
 /** A text is a `_proxy.json`. */
 type Protection = SiteRule | string | undefined
 const ingresses: [main: Protection, own: Protection, isOpen: boolean, callers?: string[]][] = [
   [login, undefined, false],
   [password, undefined, false],
   ['{', undefined, false],
-  [admin, undefined, false],
-  [{ action: 'block', when: { paths: ['/admin'] } }, undefined, false],
+  [admin, undefined, true],
+  [{ action: 'block', when: { paths: ['/.env'] } }, undefined, true],
   [{ action: 'block', unless: { addresses: ['192.0.2.0/24'] } }, undefined, false],
   [login, admin, false],
   [login, { ...login, when: { methods: ['POST'] } }, false],
@@ -68,6 +70,10 @@ const ingresses: [main: Protection, own: Protection, isOpen: boolean, callers?: 
   [login, password, true],
   [password, login, true],
   [admin, admin, true],
+  [encrypted + password, undefined, false],
+  [`${encrypted}{}`, undefined, true],
+  [login, encrypted + password, true],
+  [login, `${encrypted}{ "access": [{ "path": "/admin", "allow": "192.0.2.1" }] }`, false],
   [{ action: 'block', when: { addresses: ['192.0.2.1'] } }, undefined, true],
   [{ action: 'limit', count: 1, periodS: 1 }, undefined, true],
   [{ ...login, when: { hosts: ['staging.example.org'] } }, undefined, true],
@@ -77,17 +83,20 @@ test('a further ingress is closed while it is less protected than the main site'
   for (const row of ingresses) {
     const [main, own, isOpen, callers] = row
     const of = (site: string): Protection => (site === 'app' ? main : own)
+    const stored = (text: string) =>
+      text.startsWith(encrypted) ? placeholderOf('0'.repeat(32)) : Buffer.from(text)
     const check = createCallerCheck(
       { belongTogether: () => true, rootOf: site => site },
       {
         read: async (root, path) =>
-          new Map(typeof of(root) === 'string' ? [[path, Buffer.from(`${of(root)}`)]] : []),
+          new Map(typeof of(root) === 'string' ? [[path, stored(`${of(root)}`)]] : []),
       },
       () => ({
         isRestricted: site => typeof of(site) === 'object',
         of: site =>
           typeof of(site) === 'object' ? packRules([packSiteRule('1', of(site) as SiteRule)]) : undefined,
       }),
+      async site => Buffer.from(`${of(site)}`.slice(encrypted.length)),
     )
     for (const site of own === undefined ? ['app-api', 'blog'] : ['app-api']) {
       const refusal = await check({ site, target: 'api.app' }, { ...application, callers }, t)

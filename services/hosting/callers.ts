@@ -1,14 +1,15 @@
 // Decides which sites and applications may send requests to an application.
 //
 // A forwarded request skips the access rules of the ingress's own site. Belonging to the same team is not enough for
-// that, because keys and members can be limited to single sites. A further ingress stays closed while its site is less
-// protected than the application's.
+// that, because keys and members can be limited to single sites. If the application's site is protected as a whole, a
+// further ingress stays closed until its site is too. A rule for some paths says nothing about another service.
 
 import { LRUCache } from 'lru-cache'
 import { fileText } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { type PackedRule, packAccessRule } from '../../edge/rules/packed-rules.ts'
-import { protectionLevel, protectionLevels } from '../../edge/rules/protection-level.ts'
+import { protectsWholeSite } from '../../edge/rules/protection-level.ts'
+import { idInPlaceholder } from '../../edge/sites/encrypted-rules.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import type { Host, HostedSites } from '../host.ts'
 import type { SiteFiles } from '../site-files.ts'
@@ -24,12 +25,20 @@ export type CallerCheck = (
   asker: Asker,
 ) => Promise<string | undefined>
 
+export type DecryptRuleFile = (
+  site: string,
+  root: string,
+  path: string,
+  signal: AbortSignal,
+) => Promise<Uint8Array | undefined>
+
 const fileLimits = { bytesMax: 1024 * 1024, filesMax: 1 }
 
 export function createCallerCheck(
   sites: Pick<HostedSites, 'belongTogether' | 'rootOf'>,
   files: SiteFiles,
   siteRules: () => Pick<Host['siteRules'], 'isRestricted' | 'of'>,
+  decrypt?: DecryptRuleFile,
 ): CallerCheck {
   const fileRules = new LRUCache<string, readonly PackedRule[] | 'unknown'>({ max: 1000 })
   // Reads the live version, because `inxt proxy --rules` changes the rules without a deployment.
@@ -37,7 +46,9 @@ export function createCallerCheck(
     const root = sites.rootOf(site)
     if (root === undefined) return 'unknown'
     if (!fileRules.has(root)) {
-      const bytes = (await files.read(root, proxyFileName, fileLimits, signal)).get(proxyFileName)
+      const stored = (await files.read(root, proxyFileName, fileLimits, signal)).get(proxyFileName)
+      const bytes =
+        (idInPlaceholder(stored) && (await decrypt?.(site, root, proxyFileName, signal))) || stored
       const access = bytes === undefined ? [] : parseProxyFile(fileText(bytes)).settings?.access
       fileRules.set(root, access?.flatMap(rule => [...packAccessRule('', rule)]) ?? 'unknown')
     }
@@ -47,11 +58,11 @@ export function createCallerCheck(
     const inFile = siteRules().isRestricted(site) ? 'unknown' : await fileRulesOf(site, asker)
     return inFile !== 'unknown' && inFile.length === 0
   }
-  const levelOf = async (site: string, asker: Asker): Promise<number> => {
+  const isProtected = async (site: string, asker: Asker): Promise<boolean> => {
     const [own, inFile] = [siteRules().of(site), await fileRulesOf(site, asker)]
-    if (own === 'unknown' || inFile === 'unknown') return protectionLevels.whole
+    if (own === 'unknown' || inFile === 'unknown') return true
     const rules = [...(own?.rules ?? []), ...inFile]
-    return Math.max(0, ...rules.map(rule => protectionLevel({ ...rule, action: rule.effect.action })))
+    return rules.some(rule => protectsWholeSite({ ...rule, action: rule.effect.action }))
   }
   return async ({ site, target }, { furtherEntrances = [], callers = [] }, asker) => {
     const { name, ingress } = splitTarget(target)
@@ -63,8 +74,7 @@ export function createCallerCheck(
     if (isRelated && callers.includes(site)) return undefined
     try {
       const isUndecided = isRelated && ingress !== '' && !callers.includes(ownSite)
-      const needed = isUndecided ? await levelOf(name, asker) : 0
-      if (needed > 0 && needed > (await levelOf(ownSite, asker)))
+      if (isUndecided && (await isProtected(name, asker)) && !(await isProtected(ownSite, asker)))
         return `${ownSite} is less protected than ${name}; its owner must add a rule, or list it in x-inxt.callers`
       if (isRelated && site === ownSite) return undefined
       if ((isRelated || ingress === '') && (await isPublic(ownSite, asker))) return undefined

@@ -15,7 +15,7 @@ import { createAppRoutes, type RouteSources } from './app-routes.ts'
 import { checkApplications } from './application-health.ts'
 import { createApplications } from './applications.ts'
 import { applicationRoute, appRoutes } from './applications-api.ts'
-import { createCallerCheck } from './callers.ts'
+import { createCallerCheck, type DecryptRuleFile } from './callers.ts'
 import { commandRoute } from './command-route.ts'
 import type { Engine } from './engine.ts'
 import { engineOf } from './engine-choice.ts'
@@ -45,12 +45,13 @@ export async function openHosting(
   host: Host,
   acceptCacheClient: Links['acceptCacheClient'],
   checks?: HealthChecks,
+  decrypt?: DecryptRuleFile,
 ): Promise<Service> {
   const { settings, log, sites, peers } = host
   // Podman and the other tools run in other working folders.
   const folder = resolve(host.folder, 'hosting')
   const files = siteFiles(sites.getBlock)
-  const checkCaller = createCallerCheck(sites, files, () => host.siteRules)
+  const checkCaller = createCallerCheck(sites, files, () => host.siteRules, decrypt)
   const findPublished = createApplications(sites, files, host.isPrivateNetwork)
   const { find, invite } = await openStandbyMachines(host, findPublished)
   const orders = await openServiceOrders(host, find)

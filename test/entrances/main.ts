@@ -130,14 +130,11 @@ test('a volume begins with its folder, and keeps what was written', async () => 
   assert.equal((await exec('cat /uploads/new /data/new')).code, 0)
 })
 
-test('a further ingress is closed until it is as protected as the main site', async () => {
-  const status = async () => (await fetchSite(edges[0]!, `shop-api.${suffix}`, '/cgi-bin/who')).status
+test('a rule for some paths of the main site closes no further ingress', async () => {
   await write({ 'compose.yaml': composeWith(options.replace(', shop-api', '')) })
   const { warnings } = await json<DeployedApplication>('ada', 'app deploy compose.yaml shop')
-  assert.match(warnings.join(), /shop-api is closed while it is less protected than shop/)
-  await until('the ingress is closed', 10_000, async () => (await status()) === 502 || undefined)
-  assert.equal((await run('ada', 'rule add shop-api block --path /admin')).code, 0)
-  await until('the ingress is open', 10_000, async () => (await status()) === 200 || undefined)
+  assert.match(warnings.join(), /shop-api lacks the rules of shop/)
+  assert.equal((await fetchSite(edges[0]!, `shop-api.${suffix}`, '/cgi-bin/who')).status, 200)
 })
 
 test('an ingress never replaces another site', async () => {
