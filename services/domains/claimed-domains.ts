@@ -101,7 +101,9 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
     if (above?.servers.some(({ host }) => host === name)) return above
     const probed = probePattern.exec(name)?.[1]
     if (probed !== undefined) return zoneAt(probed)
-    return apexTypes.has(type) ? zoneAt(name) : undefined
+    const own = apexTypes.has(type) ? zoneAt(name) : undefined
+    // Commands take an empty answer for DNSKEY to mean that the served zone has no keys.
+    return type === types.DNSKEY && own?.zones[0].denial === undefined ? undefined : own
   }
   let asked: readonly Zone[] = []
   const respondClaimed = options.respondWith(() => asked)

@@ -4,6 +4,7 @@ import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { blockHash, contracts, logOf, registration } from '../../names/testing-events.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { latestLogsMethod } from '../read-names.ts'
+import { teamMethod } from '../read-team.ts'
 import type { Reader } from './contract-reader.ts'
 import { claimOf } from './domain-claim-transactions.ts'
 import { domainsClaimedBy, namesHeldBy } from './held-names.ts'
@@ -27,6 +28,7 @@ function endpointWith(logs: readonly object[]): Rpc {
     eth_blockNumber: '0x1',
     eth_getLogs: mined,
     [latestLogsMethod]: mined,
+    [teamMethod]: { from: 0, events: [] },
   }
   return {
     url: 'http://chain.test',
