@@ -23,8 +23,10 @@ test('a refusal because of a wrong clock is not taken for a lost version', async
   })
   let days = 0
   await using server = createServer((_, response) => {
+    const now = Date.now() + days * 86_400_000
+    response.setHeader('date', new Date(now).toUTCString())
     try {
-      decodeGrant(grant, Date.now() + days * 86_400_000)
+      decodeGrant(grant, now)
       response.end()
     } catch (error) {
       response.writeHead(403).end(`${error}`)

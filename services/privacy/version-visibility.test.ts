@@ -68,8 +68,8 @@ test('no earlier version is public, and a preview from before the team only whil
     { at: foundedAt + 1, isPreview: true, versions: [{ root: 'newPreview' }] },
   ]
   for (const [live, expected] of [
-    ['files', ['oldPreview', 'zone']],
-    ['password', ['zone']],
+    ['files', ['oldPreview']],
+    ['password', []],
   ] as const) {
     const found = []
     for (const root of ['earlier', 'neverLive', 'oldPreview', 'newPreview', 'upload', 'zone'])

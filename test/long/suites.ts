@@ -115,10 +115,20 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base', 'cli', 'client', 'config', 'content', 'daemon', 'registry-contract', 'services'],
   },
   upgrade: {
-    summary: 'earlier networks are upgraded under visitors, fail to upgrade, go back, and become a team',
+    summary: 'earlier networks are upgraded under visitors, fail to upgrade, and go back',
     command: 'test/upgrade/main.ts',
     usualS: 820,
-    covers: ['base', 'cli', 'client', 'config', 'daemon', 'overlay', 'registry-contract', 'services'],
+    covers: [
+      'base',
+      'cli',
+      'client',
+      'config',
+      'daemon',
+      'migrations',
+      'overlay',
+      'registry-contract',
+      'services',
+    ],
   },
   'platforms-applications': {
     summary: 'WordPress and Gitea on one and three servers with systemd, through upgrades and reboots',

@@ -93,6 +93,7 @@ export const removedNames: readonly string[] = [
   'route GET /inxt/usage-reports response.next',
   'route POST /inxt/usage-reports',
   'route POST /inxt/vouchers',
+  'route GET /inxt/witness response.edges=string!',
 
   // Fields in the JSON of commands
   'output stats shop.days[].unclassified',

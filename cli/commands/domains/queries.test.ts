@@ -6,8 +6,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
-import * as v from 'valibot'
-import { edgeApi } from '../../../base/api/edge.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { queriesOfDomain, queriesOfDomains } from '../../../client/domains/domain-queries.ts'
@@ -61,13 +59,12 @@ function foundTeam(): Team {
 const team = foundTeam()
 let addresses = 0
 
-async function listen(t: TestContext, routes: Routes, version = '0.8.0') {
+async function listen(t: TestContext, routes: Routes) {
   const address = `127.0.0.${++addresses}`
   const meter = createMeter()
-  const status = serve({ ...edgeApi.status, response: v.unknown() }, () => ({ version }))
   const sites = { find: () => 'unknown' as const }
   const own = { suffixes: ['inxt'] as const, ownHosts: [address], meter, sites, content: {} as Content }
-  const ingress = createIngress({ ...own, routes: { ...routes, ...status } })
+  const ingress = createIngress({ ...own, routes })
   const overChannel: typeof ingress = request => ingress({ ...request, peer: holder.key })
   const server = await serveHttp({ address, port: 0, ingress: overChannel, log: silentLog, meter })
   t.after(() => server.close(0))
@@ -197,11 +194,11 @@ test('names the edges whose figures are missing, and fails if none has any', asy
     names: [{ name: '=cmd()', queries: 1 }],
     missingNames: [],
   }))
-  const old = await listen(t, {}, '0.5.0')
+  const old = await listen(t, {})
   const edges = [await startEdge(t), await startEdge(t, false), await listen(t, lying)]
   const { missingEdges } = await queriesOfDomain(wayOf('ada', ...edges), 'a.test', 1)
   const reasons = [/dns.statistics is off/, /must be an escaped name/]
   assert.equal(missingEdges.length, reasons.length)
   for (const [i, { why }] of missingEdges.entries()) assert.match(why, reasons[i]!)
-  await assert.rejects(queriesOfDomains(wayOf('ada', old), 1), /0\.5\.0, which is too old/)
+  await assert.rejects(queriesOfDomains(wayOf('ada', old), 1), /queries is unknown there/)
 })

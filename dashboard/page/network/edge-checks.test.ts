@@ -12,6 +12,9 @@ const healthy = {
   content: { bytes: 1, bytesMax: 10, holds: [] },
   certificates: { held: 0, problems: [] },
   domains: { problems: [] },
+  problems: [],
+  closedPorts: [],
+  missingAddOns: [],
   counts: {},
   members: [],
 }
