@@ -59,8 +59,7 @@ export function createStatus(
       address: edgeContext.settings['edge.address'],
       ipv6: edgeContext.settings['edge.ipv6'],
       ...programVersion(),
-      // Release 0.9.0 demands these names before it uses the routes behind them.
-      ...{ features: ['health-checks', 'zone-hand-over', 'home-edge'] },
+      features: ['health-checks', 'zone-hand-over', 'home-edge'],
       startedAt,
       ...(parts.hasPartners() && { hasPartners: true }),
       ...(parts.hasOutdatedPartner() && { hasOutdatedPartner: true }),
@@ -99,8 +98,7 @@ export function createStatus(
         siteBlocksMax: siteBlocksMax(siteBytesMax),
         deniedSites: content.denied.sites().size,
         siteFormat,
-        // Release 0.9.0 demands this on an open network where another operator's edge is too old.
-        ...{ enforcesRules: true },
+        enforcesRules: true,
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),

@@ -5,7 +5,7 @@
 //   setting clients.samplesMin
 //   export publishFolder
 //   route POST /inxt/vouchers
-//   route GET /inxt/status response.features
+//   route GET /inxt/status response.peerFeatures
 //   output name show shop.owner
 
 export const removedNames: readonly string[] = [
@@ -70,7 +70,6 @@ export const removedNames: readonly string[] = [
   'route GET /inxt/certificates/<host>',
   'route POST /inxt/values',
   'route GET /inxt/apps/<name>/connection',
-  'route GET /inxt/status response.features',
   'route GET /inxt/status response.redisPort=number!',
   'route GET /inxt/status response.closedPorts=array!',
   'route GET /inxt/status response.isExcluded=boolean!',
@@ -85,7 +84,6 @@ export const removedNames: readonly string[] = [
   'route GET /inxt/status response.content.deniedSites=number!',
   'route GET /inxt/status response.peerFeatures',
   'route GET /inxt/status response.content.opensPrivateCode',
-  'route GET /inxt/status response.content.enforcesRules',
   'route POST /inxt/uploads/trial/<root>',
   'route GET /inxt/apps/<name>/volumes/<hash>',
   'route GET /inxt/apps/<name> response.snapshot.hashes',

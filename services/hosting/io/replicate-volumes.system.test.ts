@@ -59,7 +59,11 @@ async function openMachines(t: TestContext, count: number, prepare?: (folder: st
   const edges = stack.use(new TestEdges())
   const all = []
   for (let i = 0; i < count; i++) all.push(await edges.add())
-  const application = { machines: all.map(({ peer }) => peer), services: [{ volumes: [{ name: 'data' }] }] }
+  const application = {
+    machines: all.map(({ peer }) => peer),
+    services: [{ volumes: [{ name: 'data' }] }],
+    volumeKeys: Object.fromEntries(all.map(({ peer }) => [peer, 'sealed'])),
+  }
   const machines = all.map(async ({ peer: self, channel }, i) => {
     const folder = join(root, `${i}`)
     await prepare?.(folder)
