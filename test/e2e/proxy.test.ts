@@ -66,6 +66,15 @@ describe('a site that is nothing but its origin', () => {
     })
   })
 
+  test('prints valid JSON for settings that were saved with tabs and CRLF', async () => {
+    const settings = { origins: { [origin]: {} } }
+    const file = join(shared.folder, 'windows.json')
+    await writeFile(file, `\ufeff${JSON.stringify(settings, null, '\t').replaceAll('\n', '\r\n')}`)
+    await json('proxy', 'windows', origin)
+    await json('proxy', 'windows', '--rules', file)
+    assert.deepEqual(JSON.parse(outputOf(await run('proxy', 'windows'))), settings)
+  })
+
   test('gets the Host of the visitor, and is purged at every edge', async () => {
     assert.equal((await send(shared.network.edges[0]!, '/a')).text, '1 front.inxt undefined')
     assert.deepEqual([await versionsAt('/a'), await versionsAt('/b')], ['1', '1'])

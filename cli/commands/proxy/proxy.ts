@@ -6,6 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import { ownEdgeAddress } from '../../../base/io/own-edge.ts'
 import { counted, listed } from '../../../base/text/counted.ts'
+import { printableJson } from '../../../base/text/printable-text.ts'
 import { readOriginHealth } from '../../../client/health/origin-health.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
@@ -105,7 +106,8 @@ export async function originSettings(typed: string | undefined, options: OriginO
     const uncached = origins.length > 0 && !hasAssetRule(rules) && (await readAssetNote(request))
     if (uncached) printWarning(uncached)
     for (const mistake of mistakesIn(proxyFileName, rules)) printWarning(findingText(proxyFileName, mistake))
-    return terminal.line(rules.trimEnd())
+    // The terminal escapes carriage returns and tabs, and the result would not be JSON.
+    return terminal.line(printableJson(rules.trimEnd()).replaceAll('\r\n', '\n').replaceAll('\t', '  '))
   }
   const rules =
     options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
