@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { addDomainQueries } from './domain-queries.ts'
+import { durationIn } from './duration-option.ts'
 import {
   changeCopiesOption,
   collect,
@@ -183,7 +184,7 @@ function addressFamily(text: string): 4 | 6 {
 function writing(command: Command): Command {
   return naming(command)
     .argument('<data...>', 'data as in a zone file; put text in quotes')
-    .option('--ttl <seconds>', 'TTL in seconds (default: 300, or 30 with the next options)', wholeNumber)
+    .option('--ttl <seconds>', 'TTL in seconds (default: 300, or 30 with the next options)', durationIn(1))
     .option('--weight <number>', 'weight of this server in DNS answers', wholeNumber)
     .option('--check <check>', 'health check of the server: tcp:PORT, "https:/health status=200", …')
     .option('--backup', 'return this server only while all others fail', false)

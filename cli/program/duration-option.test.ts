@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { durationMs } from './duration-option.ts'
+import { durationIn, durationMs } from './duration-option.ts'
 import { expiryOf } from './keys.ts'
 
 test('a flag accepts the durations of settings', () => {
@@ -30,4 +30,11 @@ test('a flag refuses a duration that is ambiguous, empty or too long', () => {
     '999999999999d',
   ])
     assert.throws(() => durationMs(text), /must be a duration/, text)
+})
+
+test('a flag with a unit of its own takes a bare number or a duration', () => {
+  assert.deepEqual(['0', '90', '5min', '1.5h'].map(durationIn(1)), [0, 90, 300, 5400])
+  assert.deepEqual(['90', '2h'].map(durationIn(60)), [90, 120])
+  assert.throws(() => durationIn(60)('90s'), /multiple of 1m/)
+  for (const text of ['', '-1', '1.5', 'soon']) assert.throws(() => durationIn(1)(text), /must be a duration/)
 })

@@ -1,7 +1,7 @@
 // Durations of the command line: `30s`, `5min`, `1.5h`, `1d`.
 
 import { InvalidArgumentError } from 'commander'
-import { parseQuantity } from '../../base/text/units.ts'
+import { parseQuantity, quantityText } from '../../base/text/units.ts'
 
 /** About 2,700 years, so that a date this far ahead is still valid. */
 const secondsMax = 1_000_000 * 86_400
@@ -13,3 +13,13 @@ export function durationMs(text: string): number {
     throw new InvalidArgumentError('It must be a duration such as 30s, 10m, 2h or 1d.')
   return 1000 * seconds
 }
+
+/** For a flag whose bare number counts units of `unitS` seconds. Returns that count, which may be 0. */
+export const durationIn =
+  (unitS: number) =>
+  (text: string): number => {
+    const count = /^\d{1,9}$/.test(text) ? Number(text) : durationMs(text) / 1000 / unitS
+    if (!Number.isInteger(count))
+      throw new InvalidArgumentError(`It must be a multiple of ${quantityText(unitS, 's')}.`)
+    return count
+  }

@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { sizeBytes } from '../../services/hosting/compose/compose-values.ts'
+import { durationIn } from './duration-option.ts'
 import {
   example,
   granting,
@@ -92,7 +93,7 @@ export function addHosting(program: Command): void {
       .description(description)
       .argument(...nameArg)
       .option('--service <name>', 'only this service of the Compose file')
-      .option('--timeout <seconds>', 'how long to wait for the machines', wholeNumber, 180)
+      .option('--timeout <seconds>', 'how long to wait for the machines', durationIn(1), 180)
       .action(async (name, options) =>
         (await import('../commands/hosting/order.ts')).appOrder(action, name, options),
       )

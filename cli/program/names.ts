@@ -1,6 +1,7 @@
 // `inxt name`: names in the registry.
 
 import type { Command } from 'commander'
+import { durationIn } from './duration-option.ts'
 import {
   buyLimitOption,
   example,
@@ -35,7 +36,7 @@ export function addNames(program: Command): void {
     .option(
       '--within <days>',
       'renew only if the name expires within this time, for a daily timer',
-      wholeNumber,
+      durationIn(86_400),
     )
     .option(...buyLimitOption)
     .action(async (name, options) => (await names()).nameRenew(name, options))

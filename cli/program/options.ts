@@ -2,6 +2,7 @@
 // one example.
 
 import { type Command, Help, InvalidArgumentError, Option } from 'commander'
+import { durationIn } from './duration-option.ts'
 
 const networkGroup = 'Network:'
 const walletGroup = 'Wallet:'
@@ -87,7 +88,7 @@ export const copiesOption = [
 export const timeoutOption = [
   '--timeout <seconds>',
   'timeout for each step without progress',
-  wholeNumber,
+  durationIn(1),
 ] as const
 
 export const trustOption = [

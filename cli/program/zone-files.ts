@@ -1,6 +1,7 @@
 // `inxt domain zone`: DNS zones with DNSSEC signatures by keys of their owner.
 
 import type { Command } from 'commander'
+import { durationIn } from './duration-option.ts'
 import {
   copiesOption,
   dropMxOption,
@@ -88,7 +89,11 @@ export function addZones(domain: Command): void {
 
   example(publishing(zone.command('keep')), 'inxt domain zone keep mysite.zone mysite --every 60')
     .description('publish again if the file or the edges changed, or signatures expire soon')
-    .option('--every <minutes>', 'keep running and check at this interval (default: check once)', wholeNumber)
+    .option(
+      '--every <minutes>',
+      'keep running and check at this interval (default: check once)',
+      durationIn(60),
+    )
     .action(async (file, name, options) => (await publications()).zoneKeep(file, name, options))
 
   example(withJson(zone.command('check')), 'inxt domain zone check example.com.zone --zone example.com')
