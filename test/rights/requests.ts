@@ -140,7 +140,7 @@ async function credentialsFor(
     return { body: sealBox(utf8(message), publicKeyOf(peer), secretsPurpose) }
   }
   const roots: Record<string, string> = {
-    publish: /\/(trial|migrations)\//.test(route.path) ? grants.smokeTestRoot + cid : cid,
+    publish: /\/(trial|migrations|stores)\//.test(route.path) ? grants.smokeTestRoot + cid : cid,
     'publish-previews': cid,
     statistics: grants.statisticsRoot,
     logs: grants.logsRoot,
