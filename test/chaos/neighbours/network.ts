@@ -82,7 +82,12 @@ export async function openNeighbourhood(stack: AsyncDisposableStack): Promise<Ne
   const scripts = Array.from({ length: 12 }, (_, i) => page(`scripts/${i}.js`, 1_500_000 + i))
   const rules = `/api/* http://${originAddress}:${originPort}/:splat 200\n/inside/* ${forbiddenOrigin}/:splat 200\n`
   const files = [...pages, ...scripts, { path: '_redirects', bytes: Buffer.from(rules) }]
-  await publishFolder({ folder: await writeSite({ name: 'shop', files }, folder), name: 'shop', network, edges: 'all' })
+  await publishFolder({
+    folder: await writeSite({ name: 'shop', files }, folder),
+    name: 'shop',
+    network,
+    edges: 'all',
+  })
   const greedyWallet = network.walletFiles[greedyAccount - 1]!
   await publishFolder({
     folder: await writeSite({ name: greedyName, files: [page('index.html', 100)] }, folder),
