@@ -114,7 +114,8 @@ export async function startOf(pid: number): Promise<string> {
     const text = await readFile(`/proc/${pid}/stat`, 'utf8')
     // The second field is the name of the program in parentheses, which may contain spaces.
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-    return /^[ZX]/.test(fields[0]!) ? 'ended' : (fields[19] ?? '-')
+    // The first thread is a zombie while the others still hold the ports and files. Field 20 counts the threads.
+    return /^[ZX]/.test(fields[0]!) && Number(fields[17]) <= 1 ? 'ended' : (fields[19] ?? '-')
   } catch {
     return '-'
   }
