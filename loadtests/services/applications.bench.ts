@@ -63,11 +63,13 @@ const { edges } = network
 const ask = <T>(call: (edge: NetworkEdge) => Promise<T>, of: readonly NetworkEdge[] = edges): Promise<T> =>
   Promise.any(of.map(call))
 
+const inxtTrustingAll = (words: readonly string[]) => inxt([...words, '--edges', 'all'])
+
 async function deploy(name: Name, file: string): Promise<string[]> {
   await writeFile(join(folder, `${name}.yaml`), file)
   const startedAt = performance.now()
   const words = ['app', 'deploy', join(folder, `${name}.yaml`), name, '--data', folder, '--json']
-  const { code, stdout, stderr } = await inxt(words)
+  const { code, stdout, stderr } = await inxtTrustingAll(words)
   assert.equal(code, 0, stderr)
   const { machines } = JSON.parse(stdout) as { machines: string[] }
   log(`${name} runs on ${machines.join(' and ')} after ${secondsSince(startedAt)} s`)
@@ -82,7 +84,7 @@ const hosts = { api: await deploy('api', onTwo), web: await deploy('web', compos
 await mkdir(join(folder, 'site'))
 await writeFile(join(folder, 'site', 'index.html'), 'page')
 await writeFile(join(folder, 'site', '_redirects'), `/api/* app:api\n/cgi-bin/* app:web\n`)
-await publish(folder, join(folder, 'site'), site)
+await publish(folder, join(folder, 'site'), site, inxtTrustingAll)
 
 interface Visit {
   readonly name: Name

@@ -95,7 +95,7 @@ export async function prepare(
 ): Promise<void> {
   const { address, configFile, folder, number } = member
   const settings = {
-    edge: { address, suffix, leaveMs: 0 },
+    edge: { address, suffix, shutdownDelayMs: 0 },
     dns: { port: ports.dnsPort },
     http: { port: ports.httpPort },
     overlay: { port: ports.overlayPort, bootstrap: `${members[0]!.address}:${ports.overlayPort}` },

@@ -9,7 +9,7 @@ import { type Published, type TestedEdge, viewOf } from './network.ts'
 
 const lineLengthMax = 600
 const reportedCounters =
-  /^(content\.lies|fetch\.(failing|lacking|lying|doubted)|steward\.failed\..*|blocks\.unkept)$/
+  /^(content\.mismatches|fetch\.(failed|missing|mismatched|localFaults)|replication\.failed\..*|blocks\.notStored)$/
 
 /** The state of `edge` about `site`, in one line. */
 export async function describeFailure(

@@ -204,7 +204,7 @@ async function openEdge(
     },
     chain: { rpc, addresses: addressesFile },
     content: {
-      graceMs: number === referenceEdge ? referenceGraceMs : uploadGraceMs,
+      uploadTtlMs: number === referenceEdge ? referenceGraceMs : uploadGraceMs,
       // Some edges lie here, and must be found within a test's time.
       auditRequests: 40,
     },

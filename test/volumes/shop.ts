@@ -43,7 +43,8 @@ export class Shop implements AsyncDisposable {
   async deploy(options: string, ...variables: readonly string[]): ReturnType<typeof ran> {
     const file = join(this.#folder, 'compose.yaml')
     await writeFile(file, composeOf(options))
-    return ran('env', [...variables, ...this.words('deploy', file, 'shop', '--timeout', '300')])
+    const words = this.words('deploy', file, 'shop', '--edges', 'all', '--timeout', '300')
+    return ran('env', [...variables, ...words])
   }
 
   async exec(service: string, script: string): Promise<void> {

@@ -3,6 +3,9 @@
 // After the first day, the founder only runs the timer of the delegation, and the publisher is offline. In a year of
 // chain time, all edges are replaced twice, half of them without `edge leave`, and one moves. The chain grows by
 // 43,200 blocks a day, and everybody reads it through one of the free endpoints of endpoint-models.ts.
+//
+// The static site needs nobody. A second one has a domain, which only its trusted edges serve, so another machine with
+// the publisher's wallet signs that list again whenever an edge joins.
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -43,6 +46,7 @@ const movedAddress = addressOf(11)
 const relayProgram = fileURLToPath(new URL('../bed/chain-relay.ts', import.meta.url))
 const relayPort = 8546
 const profile = `${chainId}-network.json`
+const siteWithDomain = 'myshop'
 const hosts = [`mysite.${suffix}`, 'example.com']
 
 describe('a year of an open network', () => {
@@ -77,6 +81,13 @@ describe('a year of an open network', () => {
   async function runTimer(): Promise<void> {
     const network = `--network ${profile} --rpc ${endpointUrl(modelOf(world.day / stepDays), 'timer')}`
     await world.type('timer', `network delegation --update ${parentAddress} --tsig-file timer.key ${network}`)
+  }
+
+  /** The publisher's own machine stays offline, and knows only the edges of the first day. */
+  async function trustRunningEdges(): Promise<void> {
+    const edges = [...running.values()].map(({ address }) => address).join()
+    const wallet = `${world.machine('publisher').home}/inxt/wallet.json`
+    await world.type('laptop', `trust ${siteWithDomain} --edges ${edges} --network open --wallet ${wallet}`)
   }
 
   /** Returns the outcome of every command behind every endpoint. */
@@ -136,7 +147,10 @@ describe('a year of an open network', () => {
   }
 
   async function happen([kind, number]: Event): Promise<void> {
-    if (kind === 'joins') return void (await join(number, suffix))
+    if (kind === 'joins') {
+      await join(number, suffix)
+      return trustRunningEdges()
+    }
     const operator = running.get(number)!
     if (kind === 'moves') return operator.move(movedAddress)
     running.delete(number)
@@ -167,15 +181,15 @@ describe('a year of an open network', () => {
     assert.match(await until('the start page is reached', 60_000, () => world.visit(suffix)), /earns nothing/)
 
     await world.newWallet('publisher')
-    await world.type(
-      'publisher',
-      `network add ${suffix} --name open --rpc ${endpointUrl('sepolia', 'publisher')}`,
-    )
-    await world.type('publisher', 'name register mysite --years 2 --network open --yes')
-    await publish('publisher', 'mysite', 'first')
+    for (const machine of ['publisher', 'laptop'])
+      await world.type(machine, `network add ${suffix} --name open --rpc ${endpointUrl('sepolia', machine)}`)
+    for (const name of ['mysite', siteWithDomain]) {
+      await world.type('publisher', `name register ${name} --years 2 --network open --yes`)
+      await publish('publisher', name, 'first')
+    }
     const claimed = await world.type(
       'publisher',
-      'domain claim example.com mysite --edges all --network open --yes',
+      `domain claim example.com ${siteWithDomain} --edges all --network open --yes`,
     )
     await world.delegateDomain(delegationIn(claimed))
     await visitorIsServed('first', hosts, 180_000)

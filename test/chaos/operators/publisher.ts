@@ -49,8 +49,8 @@ export interface Publisher {
   run(words: readonly string[]): Promise<string>
   /** Returns the output of `inxt doctor` for a site. */
   doctor(name: string): Promise<string>
-  /** Publishes the next version, and returns the output of the command if it fails. */
-  publish(site: Site, more?: readonly SiteFile[]): Promise<string | undefined>
+  /** Publishes the next version, and returns the output of the command if it fails. `edges` is for `--edges`. */
+  publish(site: Site, more?: readonly SiteFile[], edges?: string): Promise<string | undefined>
 }
 
 export async function addPublisher(
@@ -85,14 +85,13 @@ export async function addPublisher(
       return stdout
     },
     doctor: async name => (await commands.run(['doctor', name, '--roots', network.world.root], env)).stdout,
-    async publish(site, more = []) {
+    async publish(site, more = [], edges) {
       const { name } = site
       const version = ++site.attempted
       const files = Object.keys(fileSizes).map(path => ({ path, bytes: contentOf(name, version, path) }))
       const folder = await writeSite({ name, files: [...files, ...more] }, home)
       const words = ['publish', folder, name, '--wallet', wallet, '--yes', '--verbose']
-      // Further files have origins.
-      if (more.length > 0) words.push('--edges', 'all')
+      if (edges !== undefined) words.push('--edges', edges)
       const { code, stdout, stderr } = await commands.run(words, env)
       if (code !== 0) return stdout + stderr
       site.confirmed = version

@@ -39,6 +39,8 @@ type Observer = Pick<Run, 'log' | 'report'>
 
 export class Rules {
   readonly sites: Site[] = []
+  /** Keys of the edges that every site trusts. With `all`, a new site would omit an edge that has a fault. */
+  readonly edgeKeys: string[] = []
   readonly counts = { judged: 0, inGrace: 0, excused: 0, publications: 0, faults: 0 }
   /** Longest times from a fault to a failed read, and from a repair to the edge's return. */
   readonly longestMs = { failure: 0, return: 0 }
@@ -73,7 +75,7 @@ export class Rules {
   /** Rules 2 and 4. */
   async publish(publisher: Publisher, site: Site, kind: PublicationKind = 'new version'): Promise<void> {
     const startedAt = performance.now()
-    const failure = await publisher.publish(site, [apiRule(this.#network.bed)])
+    const failure = await publisher.publish(site, [apiRule(this.#network.bed)], this.edgeKeys.join())
     const what = `version ${site.attempted} of ${site.name}`
     if (failure !== undefined)
       return this.#observer.report(violation(2, `${what} was not published:\n${failure}`))

@@ -1,8 +1,10 @@
 // People read and publish, while two of seven operators are careless. The last one joins late, and must get
 // nothing of a private site.
 
+import assert from 'node:assert/strict'
 import { delay } from '../../../base/io/clock.ts'
 import { seededRandom } from '../../../base/random.ts'
+import type { TrustedEdges } from '../../../client/trust/site-trust.ts'
 import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork } from '../../bed/open-network.ts'
 import { checkedRun, type RunOptions } from '../../soak/checked-run.ts'
 import { toolsMissing } from '../../tools.ts'
@@ -50,6 +52,9 @@ async function live(
   await publishPrivateSite(network, owners[0]!.publisher)
   const late = await network.joinLate(originSettings(network.bed))
   await requireNothingAt(network, late)
+  const { edges }: TrustedEdges = JSON.parse(await owners[0]!.publisher.run(['trust', privateSite, '--json']))
+  assert.equal(edges.length, operatorCount)
+  rules.edgeKeys.push(...edges.map(({ key }) => key))
   await Promise.all(owners.map(({ publisher, site }) => rules.publish(publisher, site)))
   // Rule 4 compares like with like.
   const [first, second] = [owners[0]!, owners[1]!]
