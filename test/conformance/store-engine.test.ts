@@ -102,6 +102,10 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     await eventually('the expiry is seen', async () => (await read()) === '')
     await client.set('key', 'last')
     await eventually('the last write is seen', async () => (await read()) === 'last')
+    // For a second, the answer may come from a former copy, while a read is still on its way to the leader.
+    const seenAt = performance.now()
+    await eventually('no former copy is left', () => performance.now() > seenAt + 1000)
+    assert.equal(await read(), 'last')
     const readAt = performance.now()
     await leader.stop()
     await eventually('the copy is a second old', () => performance.now() > readAt + 1000)
