@@ -28,4 +28,7 @@ test('publications of the same files get their own descriptions, or none', () =>
   assert.equal(messages('aba', 'a1 b2'), '121', 'a rollback')
   assert.equal(messages('ababa', 'a5 b2', 'b2 a1'), '52-21', 'two rollbacks, and a publication')
   assert.equal(messages('ba', 'b2 a', 'a1'), '21')
+  const between = [...'bcdefghijk']
+  const lists = ['a3', ...between.map(root => `${root}2`)]
+  assert.equal(messages(`a${between.join('')}a`, ...lists), '32222222222-', 'the first list has been dropped')
 })

@@ -6,6 +6,7 @@ import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { keptVersionsMax, type NotedVersion } from '../../registry-contract/signed/noted-versions.ts'
+import { pastListsMax } from '../../services/publish/api/publisher.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
 import { historyHelp } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -152,7 +153,10 @@ export function descriptionOf(
   const entries = lists.flatMap(list => list.find(({ root }) => root === all[i]!.cid) ?? [])
   if (same.length === 1) return entries.find(({ commit, message, branch }) => commit ?? message ?? branch)
   const told = entries.filter((entry, k) => JSON.stringify(entry) !== JSON.stringify(entries[k - 1]))
-  if (i === same[0] || told.length === 1) return told[0]
+  if (i === same[0]) return told[0]
+  // Edges drop the oldest lists, and with them what an early publication said.
+  if (lists.length > pastListsMax && told.length !== same.length) return undefined
+  if (told.length === 1) return told[0]
   if (i === same.at(-1)) return told.at(-1)
   // A rollback adds no description, so the pairs in between may be unknown.
   return told.length === same.length ? told[same.indexOf(i)] : undefined
