@@ -20,6 +20,8 @@ export interface Gossip {
   readonly coordinates: Pick<Coordinates, 'between' | 'stats' | 'measuredMs' | 'of'>
   /** Returns the measured or predicted round trip from here: 0 for this peer, and undefined if it is unknown. */
   rttMs(peer: PeerId): number | undefined
+  /** Calls `listener` whenever a member answers a ping. */
+  onPing(listener: (peer: PeerId, rttMs: number) => void): void
   /** Reports a failed request to this peer, which is then probed soon. */
   blame(peer: PeerId): void
   /** Makes all members read the condition of this edge again. */

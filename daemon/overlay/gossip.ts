@@ -50,7 +50,9 @@ export async function openGossip(
     },
     startedAt,
   )
+  const pingListeners: Parameters<Gossip['onPing']>[0][] = []
   const onEvent = (event: MembershipEvent): void => {
+    if (event.kind === 'sampled') for (const listener of pingListeners) listener(event.member.id, event.rttMs)
     const effects = updateCoordinates(coordinates, membership, event, realClock.now())
     if (effects.length > 0) driver.run(effects)
     if (event.kind === 'refused') meter.count(`membership.refused.${event.reason}`)
@@ -86,6 +88,7 @@ export async function openGossip(
     membership,
     coordinates,
     rttMs,
+    onPing: listener => void pingListeners.push(listener),
     blame: peer => driver.run(membership.reportUnreachable(peer, realClock.now())),
     refresh: () => driver.run(membership.refresh(realClock.now())),
     join: addresses => driver.run(membership.join([...bootstrap, ...addresses], realClock.now())),
