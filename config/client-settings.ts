@@ -22,7 +22,7 @@ export const clientSettings = {
     max: 10_000_000,
     description:
       'HTTP requests per second above which DNS sends further clients to other edges; 0 for no limit.',
-    advice: 'Set it if the network connection is the bottleneck. The CPU load is always considered.',
+    advice: 'Set it for a bottleneck that the edge cannot see. The CPU and a full link always count.',
   },
   'clients.spareMs': {
     default: 25,

@@ -33,6 +33,7 @@ import { openContent } from '../content/content.ts'
 import type { BaseParts } from '../create-host.ts'
 import { createNetwork } from '../create-network.ts'
 import { createLoadMeter } from '../io/measure-load.ts'
+import { watchLink } from '../io/watch-link.ts'
 import { NameCache } from '../names/names.ts'
 import { openOverlay } from '../overlay/overlay.ts'
 import { refuseReplacedEdge } from '../partners/watch-epoch.ts'
@@ -100,6 +101,7 @@ export async function joinNetwork(
     openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
     loads: network.loads,
     ownLoad: createLoadMeter(context),
+    link: watchLink(context, overlay),
   })
   const access = await openSiteAccess(context, chain, network)
   const countries = followCountries(context, overlay)

@@ -41,3 +41,15 @@ test('reports expire, count once for each edge, and must make sense', () => {
   for (let i = 0; i < 10_000; i++) capacity.report(`edge ${i}`, 1, 0, 4000)
   assert.equal(capacity.state(4000).traffic, 4096)
 })
+
+test('a full link halves the traffic once a round, and waits for the reports of the crowd', () => {
+  const capacity = new Capacity(2500)
+  const maxAfter = (traffic: number, now: number): number | undefined => {
+    capacity.report('a', traffic, 0, now)
+    capacity.overflow(now, 1000)
+    return capacity.state(now).price?.max
+  }
+  const limits = [maxAfter(1, 0), maxAfter(8, 500), maxAfter(4, 900), maxAfter(4, 1000), maxAfter(8, 1500)]
+  assert.deepEqual(limits, [0.5, 4, 4, 2, 2])
+  assert.equal(capacity.state(1500).load, 1)
+})

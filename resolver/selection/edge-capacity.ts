@@ -20,8 +20,14 @@ export interface EdgeLoad {
 const targetLoad = 0.8
 /** Below this load, the capacity cannot be estimated, and is not needed. */
 const measurableLoad = 0.3
-/** The price, if all traffic is outside the limits: as much as the distance to another continent. */
-const firstPriceMs = 150
+/** The price at twice the limit. An excess of a tenth then outweighs the distance to another continent. */
+const firstPriceMs = 2000
+/** Growth of the limit in one round. Clients return slowly, because answers take effect late. */
+const growthMax = 1.25
+/** The limit grows only as far as recent peaks allow, because a crowd behind one resolver comes in bursts. */
+const peakFading = 0.93
+/** The lowest limit: about one answer in five minutes. */
+const trafficMin = 0.003
 /** Weight of the newest measurement. Short peaks must not move clients. */
 const smoothing = 0.4
 const reportersMax = 4096
@@ -35,9 +41,13 @@ export class Capacity {
   readonly #reportLifeMs: number
   readonly #reports = boundedCache<string, { readonly traffic: number; readonly at: number }>(reportersMax)
   #load = 0
+  #peak = 0
   /** Estimated traffic at the target load; 0 before the first estimate. */
   #max = 0
   #price: EdgePrice | undefined
+  #overflowAt = Number.NEGATIVE_INFINITY
+  /** When all reports will include the crowd that has filled the link. */
+  #reportedAt = Number.NEGATIVE_INFINITY
 
   /** Reports of edges that have not been renewed for this time do not count. */
   constructor(reportLifeMs: number) {
@@ -49,29 +59,49 @@ export class Capacity {
     if (!(traffic >= 0) || !Number.isFinite(traffic)) return
     this.#reports.set(from, { traffic, at: now })
     if (penaltyMs > 0) this.#price?.adopt(penaltyMs)
+    if (this.#price !== undefined && now < this.#reportedAt)
+      this.#price.max = this.#max = Math.max(this.#max, this.#traffic(now) / 2)
   }
 
   /** Ends a round with the load that was measured in it, while edges sent the reported traffic. */
   update(load: number, now: number): void {
     this.#load += smoothing * (load - this.#load)
+    this.#peak = Math.max(Math.min(1, load), peakFading * this.#peak)
     const traffic = this.#traffic(now)
-    if (load >= measurableLoad && traffic > 0) {
-      const max = (traffic * targetLoad) / load
-      this.#max = this.#price === undefined ? max : this.#max + smoothing * (max - this.#max)
+    // With little load, the estimate is only a lower bound.
+    const max = (traffic * targetLoad) / Math.max(load, measurableLoad)
+    if (traffic > 0 && (load >= measurableLoad || max > this.#max)) {
+      const growth = Math.min(growthMax, Math.max(1, targetLoad / this.#peak))
+      const next = Math.min(growth * this.#max, this.#max + smoothing * (max - this.#max))
+      this.#max = this.#price === undefined ? max : next
     }
     if (this.#price === undefined) {
       // Others must respond to the limit before an excess raises the price.
-      if (this.#load > targetLoad && this.#max > 0)
-        this.#price = new EdgePrice({ min: 0, max: this.#max }, firstPriceMs / this.#max, true)
+      if (this.#load > targetLoad && this.#max > 0) this.#limit()
       return
     }
     this.#price.max = this.#max
     this.#price.update(traffic)
-    if (this.#price.multiplierMs === 0 && this.#load < measurableLoad) this.#price = undefined
+    if (traffic < this.#max / 2 && this.#load < measurableLoad) this.#price = undefined
+  }
+
+  /** Halves the traffic, at most once in `roundMs`. A full link does not show how much more is wanted of it. */
+  overflow(now: number, roundMs: number): void {
+    if (now - this.#overflowAt < roundMs) return
+    this.#overflowAt = now
+    if (this.#price === undefined) this.#reportedAt = now + roundMs
+    this.#peak = 1
+    this.#load = Math.max(1, this.#load)
+    this.#max = Math.max(trafficMin, this.#traffic(now) / 2)
+    this.#limit()
   }
 
   state(now: number): EdgeLoad {
     return { load: this.#load, traffic: this.#traffic(now), price: this.#price }
+  }
+
+  #limit(): void {
+    this.#price = new EdgePrice({ min: 0, max: this.#max }, firstPriceMs / this.#max, true)
   }
 
   #traffic(now: number): number {

@@ -4,10 +4,10 @@
 // response of the distributed solver (balance-load.ts).
 //
 // Answers for clients without an area have two addresses, which resolvers shuffle, so no edge can get more than half
-// of their requests. A planned answer for an area has one address, and an area far from the overloaded edges has none.
+// of their requests. An area that is split gets up to two as well, because a whole crowd may share one resolver.
 
 import type { Counter } from '../../base/meter.ts'
-import { SelectionNode } from './balance-load.ts'
+import { type ClientGroup, SelectionNode } from './balance-load.ts'
 import { bandMsOf, fractionOf } from './distance-bands.ts'
 import type { EdgeLoad } from './edge-capacity.ts'
 import type { Price } from './load-price.ts'
@@ -29,6 +29,8 @@ const addresses = 2
 /** Minimum share, even for a name server that does not use the edge yet. */
 const partMin = 0.02
 const unknownMs = 1000
+/** A resolver asks only one of the name servers in a round, so a client counts for this many rounds. */
+const roundsKept = 30
 const free: Price = { min: 0, max: Number.POSITIVE_INFINITY, multiplierMs: 0, penaltyMs: 1 }
 
 export class LoadPlan<Edge, Client> {
@@ -38,6 +40,7 @@ export class LoadPlan<Edge, Client> {
   #answers = new Map<Client, Counter>()
   #named = new Map<Edge, Counter>()
   #traffic: ReadonlyMap<Edge, number> = new Map()
+  readonly #roundsLeft = new Map<Client, number>()
   /** The plan of this round. */
   shares: ReadonlyMap<Client, readonly Share<Edge>[]> = new Map()
 
@@ -78,6 +81,12 @@ export class LoadPlan<Edge, Client> {
     return this.#traffic.get(edge) ?? 0
   }
 
+  /** Takes the traffic from the answers of this round, unless a plan has determined it. */
+  measure(seconds: number): void {
+    if (this.shares.size === 0)
+      this.#traffic = new Map([...this.#named].map(([edge, { value }]) => [edge, value / seconds]))
+  }
+
   /** Returns undefined if there is no plan for the client. */
   sharesOf(client: Client): readonly Share<Edge>[] | undefined {
     return this.shares.get(client)
@@ -93,22 +102,35 @@ export class LoadPlan<Edge, Client> {
     seconds: number,
   ): void {
     const answers = this.#answers
-    const named = this.#named
+    for (const client of answers.keys()) this.#roundsLeft.set(client, roundsKept)
+    for (const [client, left] of this.#roundsLeft) {
+      if (answers.has(client)) continue
+      if (left === 0 || answers.size >= clientsMax) this.#roundsLeft.delete(client)
+      else {
+        this.#roundsLeft.set(client, left - 1)
+        answers.set(client, { value: 1 })
+      }
+    }
     const before = this.#traffic
+    this.shares = new Map()
+    this.measure(seconds)
     this.#answers = new Map()
     this.#named = new Map()
-    this.shares = new Map()
-    this.#traffic = new Map([...named].map(([edge, { value }]) => [edge, value / seconds]))
     const edges = [...loads.keys()]
     const states = [...loads.values()]
     // An overloaded edge may get no other edge's load in time, and would then name only itself.
     if (edges.length < addresses) return
     if (answers.size === 0 || states.every(({ price }) => price === undefined)) return
     const groups = [...answers].map(([client, { value }]) => ({
+      client,
       demand: value / seconds,
       costs: edges.map(edge => bandMsOf(costMs(client, edge) ?? unknownMs)),
       countMin: client === this.#rest ? addresses : 1,
     }))
+    // Under a steep price, the first groups make all the room. So those come first that lose least by moving.
+    const lossMs = ({ costs }: ClientGroup): number =>
+      Math.min(unknownMs, ...costs.filter((_, i) => states[i]!.price === undefined)) - Math.min(...costs)
+    groups.sort((a, b) => lossMs(a) - lossMs(b))
     const prices = edges.map((edge, i) => ownPart(states[i]!, before.get(edge) ?? 0))
     const node = new SelectionNode(groups, edges.length)
     node.respond(new Float64Array(edges.length), prices)
@@ -121,9 +143,8 @@ export class LoadPlan<Edge, Client> {
       )
     }
     this.shares = new Map(
-      [...answers.keys()].flatMap((client, group) => {
+      groups.flatMap(({ client, demand }, group) => {
         if (!isAffected(client)) return []
-        const { demand } = groups[group]!
         const split = [...node.splitOf(group)].map((traffic, i) => ({
           edge: edges[i]!,
           share: traffic / demand,
@@ -150,12 +171,12 @@ function ownPart({ price, traffic }: EdgeLoad, own: number): Price {
   return { ...price, max: price.max * part, penaltyMs: price.penaltyMs / part }
 }
 
-/** Picks two edges, or one if there is no other. Over many turns, each is picked in proportion to its share. */
+/** Picks two edges, or one if there is no other. Over many turns, each is first in proportion to its share. */
 export function twoInProportion<Edge>(shares: readonly Share<Edge>[], turn: number): Edge[] {
-  const at = fractionOf(turn) / 2
+  const at = fractionOf(turn)
   const pick = (point: number): Edge => {
     let sum = 0
     return (shares.find(({ share }) => (sum += share) > point) ?? shares.at(-1)!).edge
   }
-  return [...new Set([pick(at), pick(at + 0.5)])]
+  return [...new Set([pick(at), pick((at + 0.5) % 1)])]
 }

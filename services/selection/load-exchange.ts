@@ -10,6 +10,7 @@ import { type Clock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { Capacity, type EdgeLoad } from '../../resolver/selection/edge-capacity.ts'
+import type { LinkLoad } from '../../resolver/selection/link-load.ts'
 import type { LoadPlan } from '../../resolver/selection/load-plan.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -34,6 +35,8 @@ export interface LoadExchange {
   loadOf(peer: PeerId): EdgeLoad | undefined
 }
 
+export type OwnLink = Pick<LinkLoad, 'load' | 'isFull'>
+
 interface ExchangeOptions<Client> {
   readonly self: PeerId
   readonly serving: () => readonly LiveEdge[]
@@ -47,6 +50,7 @@ interface ExchangeOptions<Client> {
   readonly openRequests: OpenLoadRequests
   readonly loads: Map<PeerId, EdgeLoad>
   readonly ownLoad: () => number
+  readonly link?: OwnLink
 }
 
 const edgesMax = 32
@@ -60,15 +64,20 @@ export function startLoadExchange<Client>(
   options: ExchangeOptions<Client>,
 ): LoadExchange {
   const { settings, log, stack } = context
-  const { self, serving, nearest, plan, costMs, clock = realClock, loads, ownLoad } = options
+  const { self, serving, nearest, plan, costMs, clock = realClock, loads, ownLoad, link } = options
   const roundS = Math.max(roundMinS, settings['dns.addressTtlS'])
   const reportLifeMs = reportRounds * 1000 * roundS
   const capacity = new Capacity(reportLifeMs)
   let penaltyMs = 0
+  const ownState = (): EdgeLoad => {
+    // Downloads fail on a full link, so the others need not wait for the end of this edge's round.
+    if (link?.isFull) capacity.overflow(clock.now(), 1000 * roundS)
+    return capacity.state(clock.now())
+  }
   const answer: LoadExchange['answer'] = report => {
     if (report !== undefined && serving().some(({ peer }) => peer === report.from))
       capacity.report(report.from, report.traffic, report.penaltyMs, clock.now())
-    return writeLoad(capacity.state(clock.now()))
+    return writeLoad(ownState())
   }
   const requestLoad = options.openRequests(answer)
 
@@ -77,8 +86,9 @@ export function startLoadExchange<Client>(
     const traffic = plan.trafficTo(peer)
     if (peer === self) {
       capacity.report(self, traffic, penaltyMs, clock.now())
-      capacity.update(ownLoad(), clock.now())
-      return [peer, capacity.state(clock.now())]
+      const load = Math.max(ownLoad(), link?.load ?? 0)
+      if (!link?.isFull) capacity.update(load, clock.now())
+      return [peer, ownState()]
     }
     try {
       return [peer, readLoad(await requestLoad(edge, { traffic, penaltyMs }))]
@@ -89,6 +99,7 @@ export function startLoadExchange<Client>(
   }
   const endRound = async (): Promise<void> => {
     await options.collectAnswers()
+    plan.measure(roundS)
     const edges = new Map(serving().map(edge => [edge.peer, edge]))
     const wanted = new Set([self, ...plan.named(), ...nearest(nearMax).map(({ peer }) => peer)])
     const asked = [...wanted].flatMap(peer => edges.get(peer) ?? []).slice(0, edgesMax)

@@ -4,7 +4,7 @@
 import { memoize } from '../../base/memoize.ts'
 import type { Coordinate } from '../../overlay/coordinates/coordinate.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { type Area, noArea } from '../../resolver/selection/areas.ts'
+import type { Area } from '../../resolver/selection/areas.ts'
 import type { MappedEdge } from '../../resolver/selection/client-map.ts'
 import { type Bands, bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
 import { type LoadPlan, type Share, twoInProportion } from '../../resolver/selection/load-plan.ts'
@@ -56,7 +56,7 @@ export class EdgeRanker {
 
   planned(area: Area, hasIpv6: boolean): EdgeRanking | undefined {
     const shares = this.#plan.sharesOf(area)
-    return shares && this.#rankings().ofShares(shares, area, hasIpv6)
+    return shares && this.#rankings().ofShares(shares, hasIpv6)
   }
 
   here(hasIpv6: boolean): EdgeRanking {
@@ -103,8 +103,8 @@ class Rankings {
     return (this.#known.get(line) ?? this.#rankLine(line))[hasIpv6 ? 1 : 0]
   }
 
-  ofShares(shares: readonly Share<PeerId>[], area: Area, hasIpv6: boolean): EdgeRanking | undefined {
-    return (this.#known.get(shares) ?? this.#rankShares(shares, area))[hasIpv6 ? 1 : 0]
+  ofShares(shares: readonly Share<PeerId>[], hasIpv6: boolean): EdgeRanking | undefined {
+    return (this.#known.get(shares) ?? this.#rankShares(shares))[hasIpv6 ? 1 : 0]
   }
 
   ofHere(bands: Bands<LiveEdge>, hasIpv6: boolean): EdgeRanking {
@@ -123,14 +123,11 @@ class Rankings {
   }
 
   /** A plan with an edge that no longer serves has no effect. */
-  #rankShares(shares: readonly Share<PeerId>[], area: Area): ByFamily {
+  #rankShares(shares: readonly Share<PeerId>[]): ByFamily {
     return this.#keep(shares, hasIpv6 => {
       const found = this.#serving(shares, hasIpv6)
       if (found.length === 0 || found.length < shares.length) return undefined
-      const pick: EdgeRanking['pick'] = (turn, countMax) =>
-        area === noArea
-          ? twoInProportion(found, turn).slice(0, countMax)
-          : inProportion([found], turn, 1, ({ share }) => share).map(({ edge }) => edge)
+      const pick: EdgeRanking['pick'] = (turn, countMax) => twoInProportion(found, turn).slice(0, countMax)
       return { source: 'plan', preferred: found.map(({ edge }) => edge), pick }
     })
   }

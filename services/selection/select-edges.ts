@@ -14,7 +14,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { createEdgeChooser, type EdgeChooser } from './choose-edges.ts'
 import { followSurvey, type Surveyor, type SurveySources } from './follow-survey.ts'
 import { type ClientMap, openClientMap } from './io/open-client-map.ts'
-import { type LoadExchange, type OpenLoadRequests, startLoadExchange } from './load-exchange.ts'
+import { type LoadExchange, type OpenLoadRequests, type OwnLink, startLoadExchange } from './load-exchange.ts'
 import { locationStatus } from './location-status.ts'
 import type { Distances } from './rank-edges.ts'
 
@@ -24,6 +24,7 @@ export interface EdgeSelectorOptions extends SurveySources, Distances {
   readonly loads: Map<PeerId, EdgeLoad>
   /** Returns the load of this edge since the last call. 1 is the most that it can handle. */
   readonly ownLoad: () => number
+  readonly link?: OwnLink
 }
 
 export interface EdgeSelector extends EdgeChooser, Surveyor, Pick<SurveySources, 'countryDatabase'> {

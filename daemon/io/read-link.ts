@@ -1,0 +1,41 @@
+// What Linux counts about the network link of this machine (proc_net(5)). Other systems report nothing.
+
+import { readFile } from 'node:fs/promises'
+import type { Transfer } from '../../resolver/selection/link-load.ts'
+
+export interface LinkCounters {
+  /** The interface of the default route. */
+  readonly name: string
+  /** Bytes that all programs have sent over it. */
+  readonly bytes: number
+  readonly segments: number
+  readonly retransmitted: number
+}
+
+const readTable = (name: string): Promise<string> => readFile(`/proc/net/${name}`, 'latin1').catch(() => '')
+
+/** Returns undefined without a default route. */
+export async function readLinkCounters(read = readTable): Promise<LinkCounters | undefined> {
+  const name = /^(\S+)\t0{8}(\t\w+){5}\t0{8}\t/m.exec(await read('route'))?.[1]
+  if (name === undefined) return undefined
+  const rows = `${await read('dev')}${await read('snmp')}`.split('\n').map(row => row.trim().split(/[\s:]+/))
+  const [names = [], counts = []] = rows.filter(([first]) => first === 'Tcp')
+  const count = (field: string): number => Number(counts[names.indexOf(field)] ?? 0)
+  const bytes = rows.find(([first]) => first === name)?.[9]
+  if (bytes === undefined) return undefined
+  return { name, bytes: Number(bytes), segments: count('OutSegs'), retransmitted: count('RetransSegs') }
+}
+
+/** The remote address and port, the state ESTABLISHED or FIN_WAIT1, and a send queue of at least 4 KiB. */
+const waiting = / (\w+):(\w{4}) 0[14] (?!00000)(\w{8}):/g
+const loopback = /^(0{16}FFFF0000)?\w{6}7F$|^0{25}10{6}$/
+
+export async function readTransfers(read = readTable): Promise<Transfer[]> {
+  return [...`${await read('tcp')}${await read('tcp6')}`.matchAll(waiting)]
+    .map(([, address, port, bytes]) => ({
+      address: address!,
+      port: port!,
+      bytes: Number.parseInt(bytes!, 16),
+    }))
+    .filter(({ address }) => !loopback.test(address))
+}

@@ -1,0 +1,30 @@
+// Samples the network link of this machine in the background, so that requests count nothing.
+
+import { realClock } from '../../base/io/clock.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
+import { LinkLoad, linkSampleMs } from '../../resolver/selection/link-load.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import { type LinkCounters, readLinkCounters, readTransfers } from './read-link.ts'
+
+export function watchLink({ log, stack }: EdgeContext, overlay: Pick<Overlay, 'onPing'>): LinkLoad {
+  const link = new LinkLoad()
+  overlay.onPing((peer, rttMs) => link.notePing(peer, rttMs, realClock.now()))
+  let last: (LinkCounters & { readonly at: number }) | undefined
+  const sample = async (): Promise<void> => {
+    const [before, counters, at] = [last, await readLinkCounters(), realClock.now()]
+    last = counters && { ...counters, at }
+    if (last === undefined || before?.name !== last.name) return
+    const retransmitted = last.retransmitted - before.retransmitted
+    const rates = {
+      bytesPerS: (1000 * Math.max(0, last.bytes - before.bytes)) / (at - before.at),
+      lossShare: retransmitted / Math.max(1, retransmitted + last.segments - before.segments),
+    }
+    const wasFull = link.isFull
+    await link.sample(rates, readTransfers, at)
+    if (link.isFull && !wasFull)
+      log.warn(rates, 'the network link is full: DNS moves visitors to other edges')
+  }
+  stack.defer(startInterval(linkSampleMs, sample, err => log.error({ err }, 'measuring the link failed')))
+  return link
+}

@@ -1,0 +1,89 @@
+// Notices that the network link of this edge is full, and derives a load from the rate at which that happened.
+//
+// Transfers also wait for slow visitors, and one download may use any link fully. So a link counts as full only if
+// many transfers wait, and packets that they have nothing to do with suffer too. Rejected: the speed of the interface,
+// which a virtual machine does not know.
+
+import { boundedCache } from '../../base/cache-bound.ts'
+
+export interface LinkRates {
+  readonly bytesPerS: number
+  /** Share of the TCP segments that were retransmitted. */
+  readonly lossShare: number
+}
+
+/** A connection with bytes that are unsent or unacknowledged. */
+export interface Transfer {
+  readonly address: string
+  readonly port: string
+  readonly bytes: number
+}
+
+export const linkSampleMs = 5000
+/** Waiting transfers beside those of the busiest address. */
+const crowdMin = 8
+/** A ping that takes this much longer than usual has waited in a queue. */
+const queueMs = 15
+const pingWindowMs = 10_000
+/** Lets the usual round trip follow a longer route. */
+const driftMsPerS = 0.1
+/** Visitors on slow links of their own lose far less. A policer drops packets without delaying any. */
+const policedShare = 0.1
+/** The capacity grows by 0.5 % a minute, because whatever else filled the link may have ended. */
+const capacityGrowth = 1.005 ** (linkSampleMs / 60_000)
+const quiet = { load: 0.3, ms: 600_000 }
+
+export class LinkLoad {
+  /** Recently used share of the capacity; 0 unless the link has been full. */
+  load = 0
+  readonly #usual = boundedCache<string, { readonly rttMs: number; readonly at: number }>(4096)
+  #pings: { readonly peer: string; readonly isLate: boolean; readonly at: number }[] = []
+  #crowdedSamples = 0
+  #capacity = Number.POSITIVE_INFINITY
+  #busyAt = 0
+  #largest: Transfer | undefined
+
+  get isFull(): boolean {
+    return this.#crowdedSamples >= 2
+  }
+
+  notePing(peer: string, rttMs: number, now: number): void {
+    const usual = this.#usual.get(peer)
+    const usualMs = usual === undefined ? rttMs : usual.rttMs + (driftMsPerS * (now - usual.at)) / 1000
+    this.#usual.set(peer, { rttMs: Math.min(rttMs, usualMs), at: now })
+    this.#pings = this.#pings.filter(({ at }) => now - at < pingWindowMs)
+    if (usual !== undefined) this.#pings.push({ peer, isLate: rttMs > usualMs + queueMs, at: now })
+  }
+
+  /** Takes a sample. Listing the transfers is expensive, so an edge with room never does it. */
+  async sample(rates: LinkRates, list: () => Promise<readonly Transfer[]>, now: number): Promise<void> {
+    const isQueued = this.#isQueued(rates, now)
+    const isPoliced = rates.lossShare >= policedShare
+    const transfers = isQueued || isPoliced || Number.isFinite(this.#capacity) ? await list() : []
+    const byAddress = [...Map.groupBy(transfers, ({ address }) => address).values()]
+    const [busiest = [], ...others] = byAddress.sort((a, b) => bytesOf(b) - bytesOf(a))
+    const isOneVisitor = bytesOf(busiest) > 0.75 * bytesOf(transfers)
+    const isCrowded = isQueued ? others.flat().length >= crowdMin : isPoliced && others.length >= crowdMin
+    this.#crowdedSamples = isCrowded && !isOneVisitor ? this.#crowdedSamples + 1 : 0
+
+    const [largest] = busiest.toSorted((a, b) => b.bytes - a.bytes)
+    const isLasting = largest?.address === this.#largest?.address && largest?.port === this.#largest?.port
+    this.#largest = largest
+    const delivered = isOneVisitor && isLasting ? 0 : rates.bytesPerS * (1 - rates.lossShare)
+    this.#capacity = Math.max(1, delivered, this.isFull ? 0 : capacityGrowth * this.#capacity)
+    this.load = this.isFull ? 1 : this.load + 0.3 * (delivered / this.#capacity - this.load)
+    if (this.load >= quiet.load) this.#busyAt = now
+    else if (now - this.#busyAt > quiet.ms) this.#capacity = Number.POSITIVE_INFINITY
+  }
+
+  #isQueued({ lossShare }: LinkRates, now: number): boolean {
+    const pings = this.#pings.filter(({ at }) => now - at < pingWindowMs)
+    const late = pings.filter(({ isLate }) => isLate)
+    // With only one other edge, the queue may be at its end.
+    const isOwn = new Set(late.map(({ peer }) => peer)).size > 1 || lossShare >= 0.01
+    return isOwn && late.length >= Math.max(3, 0.75 * pings.length)
+  }
+}
+
+const bytesOf = (transfers: readonly Transfer[]): number =>
+  transfers.reduce((sum, { bytes }) => sum + bytes, 0)
