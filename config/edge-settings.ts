@@ -1,6 +1,6 @@
 // Settings of the edge as a whole: log, addresses, suffix, shutdown.
 
-import { address, address6, onOff, path, port, type SettingDefinition } from './setting-definition.ts'
+import { address, address6, gib, onOff, path, port, type SettingDefinition } from './setting-definition.ts'
 
 export const edgeSettings = {
   'log.level': {
@@ -69,6 +69,14 @@ export const edgeSettings = {
     default: 'off',
     description: 'Whether the edge asks the router to forward its ports, by NAT-PMP or UPnP.',
     advice: 'Turn it on behind a home router, and set edge.address to the public address of the router.',
+  },
+  'edge.monthlyTrafficBytes': {
+    default: 0,
+    unit: 'bytes',
+    min: 0,
+    max: 1024 * 1024 * gib,
+    description: 'Traffic that this server may send in a calendar month, such as 20TB; 0 for no limit.',
+    advice: 'DNS prefers other edges while this one uses it up too fast. No visitor is ever refused for it.',
   },
   'admin.address': {
     default: '',

@@ -96,6 +96,7 @@ export const problemKinds = [
   'engine',
   'jump',
   'renewal',
+  'traffic',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

@@ -9,6 +9,7 @@ type NamingReason =
   | 'takes turns'
   | 'farther'
   | 'overloaded'
+  | 'saves its traffic allowance'
   | 'operator map'
   | 'smaller share for its reputation'
 

@@ -6,8 +6,13 @@ import type { Overlay } from '../../overlay/overlay.ts'
 import { LinkLoad, linkSampleMs } from '../../resolver/selection/link-load.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import { type LinkCounters, readLinkCounters, readTransfers } from './read-link.ts'
+import type { Allowance } from './watch-allowance.ts'
 
-export function watchLink({ log, stack }: EdgeContext, overlay: Pick<Overlay, 'onPing'>): LinkLoad {
+export function watchLink(
+  { log, stack }: EdgeContext,
+  overlay: Pick<Overlay, 'onPing'>,
+  allowance?: Allowance,
+): LinkLoad {
   const link = new LinkLoad()
   overlay.onPing((peer, rttMs) => link.notePing(peer, rttMs, realClock.now()))
   let last: (LinkCounters & { readonly at: number }) | undefined
@@ -15,9 +20,11 @@ export function watchLink({ log, stack }: EdgeContext, overlay: Pick<Overlay, 'o
     const [before, counters, at] = [last, await readLinkCounters(), realClock.now()]
     last = counters && { ...counters, at }
     if (last === undefined || before?.name !== last.name) return
+    const bytes = Math.max(0, last.bytes - before.bytes)
+    allowance?.count(bytes, new Date())
     const retransmitted = last.retransmitted - before.retransmitted
     const rates = {
-      bytesPerS: (1000 * Math.max(0, last.bytes - before.bytes)) / (at - before.at),
+      bytesPerS: (1000 * bytes) / (at - before.at),
       lossShare: retransmitted / Math.max(1, retransmitted + last.segments - before.segments),
     }
     const wasFull = link.isFull

@@ -33,6 +33,7 @@ import { openContent } from '../content/content.ts'
 import type { BaseParts } from '../create-host.ts'
 import { createNetwork } from '../create-network.ts'
 import { createLoadMeter } from '../io/measure-load.ts'
+import { openAllowance } from '../io/watch-allowance.ts'
 import { watchLink } from '../io/watch-link.ts'
 import { NameCache } from '../names/names.ts'
 import { openOverlay } from '../overlay/overlay.ts'
@@ -90,6 +91,7 @@ export async function joinNetwork(
   joinUnlessTestRestore(context, { copy, chain, network }, () =>
     joinThroughRegistry(events, chain.follower, overlay),
   )
+  const allowance = await openAllowance(context, health.problems)
   const clients = await openEdgeSelector(context, {
     serving: network.readyEdges,
     rttMs: overlay.rttMs,
@@ -101,7 +103,8 @@ export async function joinNetwork(
     openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
     loads: network.loads,
     ownLoad: createLoadMeter(context),
-    link: watchLink(context, overlay),
+    link: watchLink(context, overlay, allowance),
+    allowance,
   })
   const access = await openSiteAccess(context, chain, network)
   const countries = followCountries(context, overlay)

@@ -176,6 +176,7 @@ const leftOut = [
   'cut-off-work.json',
   'verdicts.json',
   'round-trips.json',
+  'allowance.json',
   'databases',
   'records',
   'registry.bin.part',

@@ -85,6 +85,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'usage is below all limits again',
     isWarning: true,
   },
+  traffic: {
+    effect: 'DNS prefers other edges if there are any, and no visitor is refused',
+    hint: 'Add a server in this region, or buy more traffic and raise edge.monthlyTrafficBytes.',
+    end: 'the monthly traffic allowance suffices again',
+    isWarning: true,
+  },
   certificate: {
     effect: 'browsers refuse a host without a valid certificate',
     hint: '`inxt status` shows why its orders fail.',

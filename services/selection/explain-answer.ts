@@ -12,6 +12,7 @@ import type { Faults } from '../../overlay/health/verdicts.ts'
 import type { Withdrawals } from '../../overlay/health/withdrawals.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { flat } from '../../resolver/selection/allowance.ts'
 import { noArea } from '../../resolver/selection/areas.ts'
 import { networkBitsOf } from '../../resolver/selection/client-network.ts'
 import { type ClientPrefix, networkOf, prefixText } from '../../resolver/selection/client-subnet.ts'
@@ -164,7 +165,9 @@ function reasonOf(
     if (!isPreferred) return 'fallback'
     return choice.source === 'map' ? 'operator map' : choice.source === 'plan' ? 'shares load' : 'nearest'
   }
-  if ((clients.loads.loadOf(edge.peer)?.load ?? 0) > overloaded) return 'overloaded'
+  const state = clients.loads.loadOf(edge.peer)
+  if ((state?.load ?? 0) > overloaded) return 'overloaded'
+  if (choice.source === 'plan' && state?.price?.max === flat.max) return 'saves its traffic allowance'
   if (!isPreferred) return 'farther'
   if (shareOf(reputationOf(edge.peer).score) < 1) return 'smaller share for its reputation'
   // An answer has edges of later bands only after all of the first one, unless the owner did not sign them.

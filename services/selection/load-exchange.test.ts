@@ -22,10 +22,12 @@ interface Crowd {
   /** Each keeps an answer for 30 s. With 0, every download asks an edge. */
   readonly resolvers: number
   readonly seconds: number
+  /** How far each edge is ahead of the pace of its allowance. */
+  readonly leads?: readonly number[]
 }
 
 /** Returns for each second how many downloads began, how many of them at the first edge, and how many failed. */
-async function visit({ perS, resolvers, seconds }: Crowd) {
+async function visit({ perS, resolvers, seconds, leads = [] }: Crowd) {
   await using stack = new AsyncDisposableStack()
   const clock = testClock()
   const log = createLog({ name: 'test', level: 'silent' })
@@ -46,6 +48,7 @@ async function visit({ perS, resolvers, seconds }: Crowd) {
       openRequests: () => async (edge, report) => exchanges.get(edge.peer)!.answer({ ...report, from: self }),
       loads: new Map(),
       ownLoad: () => 0.05,
+      allowance: { lead: leads[i] ?? 0 },
       ...(i === 0 && { link }),
     })
     exchanges.set(self, exchange)
@@ -129,3 +132,23 @@ test('visitors who fit into the link all stay', async () => {
   const { share, text } = await visit({ perS: () => 4, resolvers: 0, seconds: 600 })
   assert.equal(share('near', 0, 600), 1, text)
 })
+
+for (const [name, leads, near] of [
+  ['an edge that keeps the pace of its allowance keeps its visitors', [-0.1], 1],
+  ['an edge that is a little ahead loses the visitors with a near alternative', [0.016], 0.5],
+  ['an edge that has used up its allowance loses all visitors', [0.5], 0],
+  ['if all edges have used up their allowance, visitors get the nearest', [0.5, 0.9, 0.2], 1],
+] as const)
+  test(name, async () => {
+    const { share, text } = await visit({ perS: () => 2, resolvers: 0, seconds: 300, leads })
+    assert.equal(share('near', 120, 300), near, text)
+  })
+
+for (const leads of [
+  [0, 0.5, 0.5],
+  [0.5, 0.5, 0.5],
+])
+  test(`a full link outweighs allowances with the leads ${leads}`, async () => {
+    const { share, text } = await visit({ perS: s => (s < 60 ? 1 : 8), resolvers: 0, seconds: 900, leads })
+    assert.equal(share('failed', 150, 900), 0, text)
+  })

@@ -9,6 +9,7 @@ import { isFault } from '../../base/fault.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
+import { withLead } from '../../resolver/selection/allowance.ts'
 import { Capacity, type EdgeLoad } from '../../resolver/selection/edge-capacity.ts'
 import type { LinkLoad } from '../../resolver/selection/link-load.ts'
 import type { LoadPlan } from '../../resolver/selection/load-plan.ts'
@@ -51,6 +52,7 @@ interface ExchangeOptions<Client> {
   readonly loads: Map<PeerId, EdgeLoad>
   readonly ownLoad: () => number
   readonly link?: OwnLink
+  readonly allowance?: { readonly lead: number } | undefined
 }
 
 const edgesMax = 32
@@ -72,7 +74,7 @@ export function startLoadExchange<Client>(
   const ownState = (): EdgeLoad => {
     // Downloads fail on a full link, so the others need not wait for the end of this edge's round.
     if (link?.isFull) capacity.overflow(clock.now(), 1000 * roundS)
-    return capacity.state(clock.now())
+    return withLead(capacity.state(clock.now()), options.allowance?.lead ?? 0, [...loads.values()])
   }
   const answer: LoadExchange['answer'] = report => {
     if (report !== undefined && serving().some(({ peer }) => peer === report.from))

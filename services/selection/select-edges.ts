@@ -25,6 +25,7 @@ export interface EdgeSelectorOptions extends SurveySources, Distances {
   /** Returns the load of this edge since the last call. 1 is the most that it can handle. */
   readonly ownLoad: () => number
   readonly link?: OwnLink
+  readonly allowance?: { readonly lead: number } | undefined
 }
 
 export interface EdgeSelector extends EdgeChooser, Surveyor, Pick<SurveySources, 'countryDatabase'> {

@@ -9,6 +9,7 @@ import { settingsFrom } from '../../config/merge-settings.ts'
 import { noFaults } from '../../overlay/health/verdicts.ts'
 import { testClock, testKey } from '../../overlay/testing-peers.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
+import { flat } from '../../resolver/selection/allowance.ts'
 import { parsePrefix } from '../../resolver/selection/client-subnet.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { decodeMessage, encodeMessage, rcodeOf } from '../../resolver/wire/message.ts'
@@ -270,6 +271,17 @@ describe('the explanation of an answer', () => {
     const { candidates } = explainAnswer(options, 'site', '198.51.100.7')
     const tried = candidates.filter(({ isTried, isChosen }) => isTried && !isChosen)
     assert.deepEqual([...new Set(tried.map(({ reason }) => reason))], ['farther'])
+  })
+
+  test('tells an edge that saves its allowance from a distant one', async () => {
+    const clock = testClock()
+    const saving = { ...idle, trafficMax: flat.max, priceMs: 400, penaltyMs: flat.penaltyMs }
+    const clients = await open({ clock, requestLoad: async edge => (edge === edges[1] ? saving : idle) })
+    named(clients)
+    await clock.advance(roundMs)
+    const { candidates } = explainAnswer(optionsFor(clients), 'site', '198.51.100.7')
+    const reasons = Object.fromEntries(candidates.map(({ address, reason }) => [address.at(-1), reason]))
+    assert.deepEqual([reasons[2], reasons[3]], ['saves its traffic allowance', 'shares load'])
   })
 
   test('tells a withdrawal from a rule of the owner', async () => {

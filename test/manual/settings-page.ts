@@ -13,6 +13,7 @@ const usual: readonly SettingName[] = [
   'edge.ipv6',
   'edge.listen',
   'edge.mapPorts',
+  'edge.monthlyTrafficBytes',
   'log.level',
   'admin.address',
   'admin.port',

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { createLog } from '../../base/io/log.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
+import { Problems } from '../../services/health/problems.ts'
+import { openAllowance } from './watch-allowance.ts'
+
+const tb = 1e12
+const day = (number: number): Date => new Date(Date.UTC(2030, 3, number))
+const newFolder = () => mkdtempDisposableSync(join(tmpdir(), 'inxt-allowance-'))
+
+async function open(folder: string, allowed = '10TB') {
+  const log = createLog({ name: 'test', level: 'silent' })
+  const settings = settingsFrom([{ source: 'test', values: { 'edge.monthlyTrafficBytes': allowed } }])
+  const [stack, problems] = [new AsyncDisposableStack(), new Problems(log)]
+  const allowance = (await openAllowance({ settings, folder, log, stack }, problems))!
+  return { allowance, problem: () => problems.list()[0], [Symbol.asyncDispose]: () => stack.disposeAsync() }
+}
+
+test('a server that stays within its allowance is never warned, even after a busy first day', async () => {
+  using folder = newFolder()
+  await using edge = await open(folder.path)
+  for (let number = 1; number <= 30; number++) {
+    edge.allowance.count((number === 1 ? 1.9 : 0.22) * tb, day(number))
+    assert.ok(edge.allowance.lead < 0 && edge.problem() === undefined, `day ${number}`)
+  }
+})
+
+test('a server that sends too much is warned early, at 90 % and at 100 %, until the next month', async () => {
+  using folder = newFolder()
+  await using edge = await open(folder.path)
+  const firstDays: Record<string, number> = {}
+  for (let number = 1; number <= 30; number++) {
+    edge.allowance.count(0.4 * tb, day(number))
+    for (const subject of edge.problem()?.subjects ?? []) firstDays[subject] ??= number
+  }
+  assert.deepEqual(firstDays, { 'used early': 11, 'nearly used up': 23, 'used up': 25 })
+  assert.match(edge.problem()!.what, /^120 % of the monthly traffic allowance is used/)
+  assert.equal(edge.problem()!.isFailing, false)
+  edge.allowance.count(1, day(31))
+  assert.ok(edge.allowance.lead < 0 && edge.problem() === undefined)
+})
+
+test('the count survives a restart and a wrong clock', async () => {
+  using folder = newFolder()
+  {
+    await using first = await open(folder.path)
+    first.allowance.count(5 * tb, day(2))
+    first.allowance.count(1, day(400))
+  }
+  await using second = await open(folder.path)
+  second.allowance.count(1, day(3))
+  assert.match(second.problem()!.what, /^50 %/)
+})
+
+test('without the setting, nothing is counted', async () => {
+  using folder = newFolder()
+  await using edge = await open(folder.path, '0')
+  assert.equal(edge.allowance, undefined)
+})
