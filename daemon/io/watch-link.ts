@@ -30,7 +30,7 @@ export function watchLink(
     const wasFull = link.isFull
     await link.sample(rates, readTransfers, at)
     if (link.isFull && !wasFull)
-      log.warn(rates, 'the network link is full: DNS moves visitors to other edges')
+      log.warn(rates, 'the network link is full: DNS prefers other edges if there are any')
   }
   stack.defer(startInterval(linkSampleMs, sample, err => log.error({ err }, 'measuring the link failed')))
   return link
