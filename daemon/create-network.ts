@@ -118,7 +118,8 @@ export function createNetwork(
       // An edge that has left DNS still names itself if no other edge remains.
       const others = own.status === 'left' ? liveEdges(registry.edges(), overlay.routable()) : []
       const edges = others.length > 0 ? others : liveEdges(registry.edges(), [own, ...overlay.routable()])
-      return (alive = edges.map(edge =>
+      const marked = edges.map(edge => (overlay.isSilent(edge.peer) ? { ...edge, isSilent: true } : edge))
+      return (alive = marked.map(edge =>
         withdrawals.of(edge.peer)?.lacksIpv6 ? { ...edge, ipv6: '' } : edge,
       ))
     },

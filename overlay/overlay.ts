@@ -24,7 +24,11 @@ export interface Gossip {
   onPing(listener: (peer: PeerId, rttMs: number) => void): void
   /** Reports a failed request to this peer, which is then probed soon. */
   blame(peer: PeerId): void
-  /** Makes all members read the condition of this edge again. */
+  /** Returns whether the peer is suspected, and has not answered this one either. */
+  isSilent(peer: PeerId): boolean
+  /** Returns the part of its DNS answers that this edge asks for after a failure, or undefined for all. */
+  returnShare(): number | undefined
+  /** Makes all members read the condition of this edge again, as soon as one of them is heard. */
   refresh(): void
   /** Announces that this peer leaves. No edge names it any more, itself included; its records and connections stay. */
   leave(): void

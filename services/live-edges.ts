@@ -13,6 +13,8 @@ import { bandsOf, inProportion } from '../resolver/selection/distance-bands.ts'
 
 export interface LiveEdge extends EdgeEntry {
   readonly peer: PeerId
+  /** Whether gossip suspects the edge, and it has not answered this one either. */
+  readonly isSilent?: boolean
 }
 
 export interface LiveMember {

@@ -12,6 +12,7 @@ type NamingReason =
   | 'saves its traffic allowance'
   | 'operator map'
   | 'smaller share for its reputation'
+  | 'returning after a failure'
 
 const barringReasons = [
   'not signed by the owner',
@@ -26,6 +27,8 @@ const barringReasons = [
   'wrong clock',
   'behind the chain',
   'starting',
+  'suspected',
+  'waiting after repeated failures',
   'not alive',
 ] as const
 

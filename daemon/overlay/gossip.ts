@@ -22,15 +22,18 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import { coordinatesTuning, membershipTuning } from '../../overlay/protocol-options.ts'
 import type { Verify } from '../../overlay/signature.ts'
 import { type EdgeContext, overlayListenAddress } from '../../services/edge-context.ts'
+import { openOwnFailures } from './failure-file.ts'
 
 /** Throws `net/port-taken`. `onMembers` is called for every change of membership. */
 export async function openGossip(
-  { settings, log, meter, stack }: EdgeContext,
+  context: EdgeContext,
   at: Address,
   { id, sign }: Identity,
   verify: Verify,
   onMembers: () => void,
 ): Promise<Gossip> {
+  const { settings, log, meter, stack } = context
+  const { failures, notePlannedStop } = await openOwnFailures(context)
   const udp = await openSocket(at, overlayListenAddress(settings))
   const startedAt = realClock.now()
   const tuning = coordinatesTuning(settings)
@@ -51,12 +54,22 @@ export async function openGossip(
     startedAt,
   )
   const pingListeners: Parameters<Gossip['onPing']>[0][] = []
+  let isRefreshDue = false
+  /** An incarnation that rose during an outage would override the suspicion, and so hide the failure. */
+  const onHeard = (now: number): void => {
+    failures.heard(now)
+    if (!isRefreshDue || failures.mayBeSuspected(now)) return
+    isRefreshDue = false
+    driver.run(membership.refresh(now))
+  }
   const onEvent = (event: MembershipEvent): void => {
     if (event.kind === 'sampled') for (const listener of pingListeners) listener(event.member.id, event.rttMs)
     const effects = updateCoordinates(coordinates, membership, event, realClock.now())
     if (effects.length > 0) driver.run(effects)
-    if (event.kind === 'refused') meter.count(`membership.refused.${event.reason}`)
-    else if (event.kind !== 'placed' && event.kind !== 'sampled') {
+    if (event.kind === 'refuted') failures.refuted(realClock.now())
+    if (event.kind === 'placed' || event.kind === 'sampled') onHeard(realClock.now())
+    else if (event.kind === 'refused') meter.count(`membership.refused.${event.reason}`)
+    else {
       const { id: peer, host, port } = event.member
       const level = ['joined', 'failed', 'left'].includes(event.kind) ? 'info' : 'debug'
       log[level]({ peer, at: `${host}:${port}` }, `member ${event.kind}`)
@@ -90,9 +103,12 @@ export async function openGossip(
     rttMs,
     onPing: listener => void pingListeners.push(listener),
     blame: peer => driver.run(membership.reportUnreachable(peer, realClock.now())),
-    refresh: () => driver.run(membership.refresh(realClock.now())),
+    isSilent: peer => membership.isSilent(peer),
+    returnShare: () => failures.share(realClock.now()),
+    refresh: () => void (isRefreshDue = true),
     join: addresses => driver.run(membership.join([...bootstrap, ...addresses], realClock.now())),
     leave() {
+      void notePlannedStop()
       leave()
       onMembers()
     },

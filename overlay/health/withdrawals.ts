@@ -28,6 +28,8 @@ export interface Withdrawal {
   readonly deniedRoots: readonly string[]
   /** Most edges lack HTTP/3, so the exception is stated. A wrong statement costs a browser one failed attempt. */
   readonly hasHttp3?: boolean | undefined
+  /** Part of its usual DNS answers that it asks for after a failure (own-failures.ts). */
+  readonly returnShare?: number | undefined
 }
 
 const flags = [
@@ -120,10 +122,12 @@ export class Withdrawals {
 }
 
 function isAny(withdrawal: Withdrawal): boolean {
+  if (withdrawal.returnShare !== undefined) return true
   return flags.some(flag => withdrawal[flag]) || lists.some(list => withdrawal[list].length > 0)
 }
 
 function textOf(withdrawal: Withdrawal | undefined): string {
   if (withdrawal === undefined) return ''
-  return [...flags.map(flag => withdrawal[flag] === true), ...lists.map(list => withdrawal[list])].join(' ')
+  const set = flags.map(flag => withdrawal[flag] === true)
+  return [...set, withdrawal.returnShare, ...lists.map(list => withdrawal[list])].join(' ')
 }

@@ -174,6 +174,7 @@ export class FailureDetector {
 
   #succeed(probe: Probe): void {
     probe.helpAt = Number.POSITIVE_INFINITY
+    if (probe.state === 'failed') this.#state.suspicions.excuse(probe.id)
     if (probe.state !== 'open') return
     probe.state = 'answered'
     this.#awareness.improve()

@@ -30,6 +30,8 @@ import { Suspicions } from './suspicion.ts'
 
 /** Number of refutations that can happen while an accusation travels; an older accusation is a replay. */
 const refutationsInFlight = 2
+/** Checking a suspect costs every member a ping, a load that grows with the group. Larger groups do without. */
+const checkedSizeMax = 32
 const noSignature = new Uint8Array(0)
 
 export class MemberState {
@@ -72,6 +74,10 @@ export class MemberState {
     return this.table.liveCount + 1
   }
 
+  get checksSuspects(): boolean {
+    return this.#tuning.isExtended && this.size <= checkedSizeMax
+  }
+
   routableMember(id: PeerId): Member | undefined {
     return this.table.isLive(id) && !this.#damping.isDamped(id) ? this.table.get(id) : undefined
   }
@@ -110,7 +116,7 @@ export class MemberState {
     if (member.status !== 'suspect') this.suspicions.end(member.id)
     const events = eventsOf(before, member)
     if (member.status !== 'suspect') return events
-    this.suspicions.begin(member.id, this.size, now)
+    this.suspicions.begin(member.id, this.size, now, this.checksSuspects)
     this.#confirm(claim, update, source, now)
     return events
   }

@@ -12,6 +12,8 @@ export type Refusal = 'forged' | 'full' | 'source' | 'misdirected' | 'replayed' 
 export type MembershipEvent =
   /** A `refreshed` member is alive again or has another address. `refuted` means that this peer refuted a suspicion. */
   | { kind: 'joined' | 'suspected' | 'failed' | 'left' | 'refreshed' | 'refuted'; member: Member }
+  /** The suspected member has not answered this peer's own ping either. */
+  | { kind: 'silent'; member: Member }
   /** The member was removed from the routing view because of many accusers, or added to it again. */
   | { kind: 'damped' | 'restored'; member: Member }
   /** The member answered a ping. Its coordinate is 0 to 64 opaque bytes. */

@@ -39,6 +39,9 @@ const sparedForPing = 2
 /** Gossip skips departed members, so the latest ones are told of a departure directly. */
 const departedToldMax = 16
 
+/** A member that stops answering is found silent in about this time. Suspecting it takes up to 2.5 periods. */
+const silentWithinMs = 3000
+
 export class Membership implements StateMachine<Message, MembershipEvent, Address> {
   readonly #options: MembershipOptions
   readonly #tuning: MembershipTuning
@@ -89,6 +92,11 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
 
   routableMember(id: PeerId): Member | undefined {
     return this.#state.routableMember(id)
+  }
+
+  /** Returns whether a member is suspected, and has not answered this peer's own ping either. */
+  isSilent(id: PeerId): boolean {
+    return this.#state.suspicions.isSilent(id)
   }
 
   /** Returns the factor by which this peer's own health lengthens its timeouts. 1 is healthy. */
@@ -168,7 +176,7 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     this.#frames.tick(now)
     this.#checkLateness(now)
     const { suspicions } = this.#state
-    const effects = this.#detector.wake(now)
+    const effects = [...this.#spreadSuspicions(this.#detector.wake(now)), ...this.#checkSuspects(now)]
     for (const id of suspicions.finalPings(now)) effects.push(...this.#pingSuspect(id))
     for (const id of suspicions.due(now)) effects.push(...this.#state.declareDead(id, now).map(emit))
     effects.push(...this.#antiEntropy.wake(now))
@@ -225,7 +233,10 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     // Waiting for the next probe would leave the others too little time before they declare this peer dead.
     if (this.#tuning.isExtended && effects.some(isRefutation) && now >= this.#announceAt) {
       this.#announceAt = now + this.#tuning.probeIntervalMs
-      effects.push(...this.#announceSelf(1))
+      // The answer to a ping has told its sender already, and may have used up the bytes for that address.
+      const isTold = (one: MembershipEffect) =>
+        kind === 'ping' && one.do === 'send' && sameAddress(one.to, from)
+      effects.push(...this.#announceSelf(1).filter(one => !isTold(one)))
     }
     return effects
   }
@@ -246,7 +257,7 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
         return this.#detector.help(message, from, bytesMax, now)
       case 'indirect-ack':
       case 'nack':
-        return this.#detector.onHelperResult(message, now)
+        return this.#spreadSuspicions(this.#detector.onHelperResult(message, now))
       case 'sync':
         return [this.#antiEntropy.answer(message, from)]
       case 'synced':
@@ -271,13 +282,33 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
   /**
    * Sends this peer's new state at once, to `factor` times as many members as each member passes an update to.
    */
-  #announceSelf(factor: number): MembershipEffect[] {
+  #announceSelf(factor: number, updates: readonly Member[] = []): MembershipEffect[] {
     const fanOut = factor * this.#tuning.transmitFactor * Math.ceil(Math.log(this.#state.size + 1))
-    return sample(this.#options.random, this.live(), fanOut).map(to => this.#pingOnce(to))
+    return sample(this.#options.random, this.live(), fanOut).map(to => this.#pingOnce(to, updates))
   }
 
-  #pingOnce(to: Member): MembershipEffect {
-    return this.#frames.send(to, { kind: 'ping', sequence: this.#frames.nextSequence() })
+  #pingOnce(to: Member, updates: readonly Member[] = []): MembershipEffect {
+    return this.#frames.send(to, { kind: 'ping', sequence: this.#frames.nextSequence() }, updates)
+  }
+
+  /** Adds frames that tell others at once of the suspicions that this peer's probe has raised. */
+  #spreadSuspicions(effects: MembershipEffect[]): MembershipEffect[] {
+    const suspects = effects.flatMap(one =>
+      one.do === 'emit' && one.event.kind === 'suspected' ? one.event.member : [],
+    )
+    if (suspects.length === 0 || !this.#state.checksSuspects) return effects
+    return [...effects, ...this.#announceSelf(1, suspects)]
+  }
+
+  #checkSuspects(now: number): MembershipEffect[] {
+    const { probeIntervalMs, probeTimeoutMs } = this.#tuning
+    const waitMs = Math.max(probeTimeoutMs, silentWithinMs - 2.5 * probeIntervalMs)
+    const { suspicions, table } = this.#state
+    return suspicions
+      .checks(now, waitMs)
+      .flatMap(({ id, isSilent }) =>
+        isSilent ? emit({ kind: 'silent', member: table.get(id)! }) : this.#pingSuspect(id),
+      )
   }
 
   /** The answer needs no matching: every frame of the suspected member carries its incarnation. */

@@ -5,6 +5,9 @@
 // others at random is therefore not confirmed, and has time to receive the refutations. Forged accusers can
 // shorten the timeout to the minimum only, which is SWIM's timeout. One interval before the end, a member with
 // few accusers is pinged once more.
+//
+// DNS cannot wait for the timeout, and must not act on one member's word. So this peer pings a suspected member at
+// once, and calls it silent if no refutation follows.
 
 import type { PeerId } from '../peer-id.ts'
 import type { MembershipTuning } from './membership-options.ts'
@@ -38,6 +41,9 @@ type Suspicion = {
   readonly size: number
   /** Accusers are known by their short ids. */
   readonly accusers: Set<number>
+  /** State of this peer's own check, and the time of its next step. */
+  check: 'due' | 'pinged' | 'silent'
+  checkAt: number
   finalPingAt: number
   endsAt: number
 }
@@ -52,8 +58,10 @@ export class Suspicions {
     this.#times = times
   }
 
-  begin(id: PeerId, size: number, now: number): void {
-    const suspicion = { startedAt: now, size, accusers: new Set<number>(), finalPingAt: 0, endsAt: 0 }
+  begin(id: PeerId, size: number, now: number, isChecked = false): void {
+    const checkAt = isChecked ? now : Number.POSITIVE_INFINITY
+    const times = { startedAt: now, checkAt, finalPingAt: 0, endsAt: 0 }
+    const suspicion: Suspicion = { ...times, size, accusers: new Set(), check: 'due' }
     this.#byId.set(id, suspicion)
     this.#schedule(suspicion, now)
   }
@@ -90,6 +98,29 @@ export class Suspicions {
     if (this.#byId.delete(id)) this.#refresh()
   }
 
+  /** Returns each member once that must be pinged, and once more if it is still suspected `waitMs` later. */
+  checks(now: number, waitMs: number): { id: PeerId; isSilent: boolean }[] {
+    if (this.#nextAt > now) return []
+    const due = [...this.#byId].filter(([, { checkAt }]) => checkAt <= now)
+    for (const [, suspicion] of due) {
+      suspicion.checkAt = suspicion.check === 'due' ? now + waitMs : Number.POSITIVE_INFINITY
+      suspicion.check = suspicion.check === 'due' ? 'pinged' : 'silent'
+    }
+    this.#refresh()
+    return due.map(([id, { check }]) => ({ id, isSilent: check === 'silent' }))
+  }
+
+  /** Ends the check of a member that has answered late. Its refutation may take longer, by a detour. */
+  excuse(id: PeerId): void {
+    const suspicion = this.#byId.get(id)
+    if (suspicion) suspicion.checkAt = Number.POSITIVE_INFINITY
+    this.#refresh()
+  }
+
+  isSilent(id: PeerId): boolean {
+    return this.#byId.get(id)?.check === 'silent'
+  }
+
   /** Returns each member once that must be pinged again before its timeout ends. */
   finalPings(now: number): PeerId[] {
     if (this.#nextAt > now) return []
@@ -110,6 +141,7 @@ export class Suspicions {
 
   postpone(byMs: number): void {
     for (const suspicion of this.#byId.values()) {
+      suspicion.checkAt += byMs
       suspicion.finalPingAt += byMs
       suspicion.endsAt += byMs
     }
@@ -131,8 +163,8 @@ export class Suspicions {
 
   #refresh(): void {
     this.#nextAt = Number.POSITIVE_INFINITY
-    for (const { finalPingAt, endsAt } of this.#byId.values())
-      this.#nextAt = Math.min(this.#nextAt, finalPingAt, endsAt)
+    for (const { checkAt, finalPingAt, endsAt } of this.#byId.values())
+      this.#nextAt = Math.min(this.#nextAt, checkAt, finalPingAt, endsAt)
   }
 }
 

@@ -175,6 +175,7 @@ const leftOut = [
   'scrubbed',
   'cut-off-work.json',
   'verdicts.json',
+  'recent-failures',
   'round-trips.json',
   'allowance.json',
   'databases',

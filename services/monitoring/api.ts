@@ -50,6 +50,10 @@ export const monitoringApi = defineRoutes({
         ),
         deniedRoots: about(withdrawn, 'The CIDs that it does not store.'),
         hasHttp3: about(v.optional(v.boolean()), 'Its HTTP/3 proxy is running.'),
+        returnShare: about(
+          v.optional(v.pipe(nonNegative, v.maxValue(1))),
+          'The part of its usual DNS answers that it asks for after a failure.',
+        ),
       }),
     }),
   },

@@ -24,6 +24,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import { shareOf } from '../reputation/edge-scores.ts'
 import type { EdgeReputation } from '../reputation/reputation.ts'
 import type { ClientDescription } from './choose-edges.ts'
+import { steadinessOf } from './named-edges.ts'
 import type { EdgeSelector } from './select-edges.ts'
 
 type Candidate = WhyResponse['candidates'][number]
@@ -78,10 +79,15 @@ export function explainAnswer(
     .sort((a, b) => distance(a) - distance(b))
   const label = host.slice(0, -1 - options.suffix.length)
   const admitted = new Set(options.namedFor(label).map(({ peer }) => peer))
-  const reasonServing = (edge: LiveEdge): SelectionReason =>
-    !admitted.has(edge.peer)
-      ? reasonNotAdmitted(edge, label, options)
-      : reasonOf(edge, description, options, serving.filter(isNamed))
+  const steadiness = (edge: LiveEdge): number =>
+    admitted.size > 1 ? steadinessOf(edge, options.withdrawals) : 1
+  const reasonServing = (edge: LiveEdge): SelectionReason => {
+    if (!admitted.has(edge.peer)) return reasonNotAdmitted(edge, label, options)
+    if (isNamed(edge) || steadiness(edge) === 1)
+      return reasonOf(edge, description, options, serving.filter(isNamed))
+    if (edge.isSilent) return 'suspected'
+    return steadiness(edge) === 0 ? 'waiting after repeated failures' : 'returning after a failure'
+  }
   const peers = new Set(serving.map(({ peer }) => peer))
   const leftOut = options.registered().filter(({ peer }) => !peers.has(peer))
   const alive = new Set(options.members().map(({ peer }) => peer))
@@ -96,7 +102,7 @@ export function explainAnswer(
       isChosen,
       reason,
       ...(description.choice.tried?.includes(edge) && { isTried: true }),
-      share: admitted.has(edge.peer) ? shareOf(reputation.score) : 0,
+      share: admitted.has(edge.peer) ? shareOf(reputation.score) * steadiness(edge) : 0,
       reputation,
       rttMs: rttMs && round(rttMs, 10),
       isMeasured,

@@ -27,12 +27,17 @@ type Situation = Partial<
     | 'denied'
     | 'signed'
     | 'policy'
-    | 'preferred',
+    | 'preferred'
+    | 'silent'
+    | 'waiting'
+    | 'returning',
     string
   >
 >
 
-function open(situation: Situation, edges = three): NamedEdges {
+function open(situation: Situation, all = three): NamedEdges {
+  const { silent, waiting, returning } = situation
+  const edges = all.map(edge => (silent?.includes(edge.peer) ? { ...edge, isSilent: true } : edge))
   const { broken, erring, lying, stale, slow, unpaid, denied, policy, preferred } = situation
   const sites = (text: string | undefined, peer: string): string[] => (text?.includes(peer) ? ['shop'] : [])
   const withdrawals = new Withdrawals()
@@ -42,6 +47,7 @@ function open(situation: Situation, edges = three): NamedEdges {
       ...healthy,
       deniedSites: sites(denied, peer),
       incompleteSites: sites(unpaid, peer),
+      returnShare: waiting?.includes(peer) ? 0 : returning?.includes(peer) ? 0.25 : undefined,
     })
   const verdicts = new Map(
     edges.map(({ peer }) => [
@@ -146,4 +152,35 @@ test('a client without a location gets the edges of one region, and at least two
   const count = (...rtts: number[]): number =>
     rankFromHere([three], peer => rtts['abc'.indexOf(peer)]).pick(0, 4).length
   assert.deepEqual([count(0, 9, 100), count(0, 100, 100), count(0, 9, 30), count(0)], [2, 2, 3, 3])
+})
+
+test('a silent or waiting edge leaves the answers, unless most edges or the only usable one would', () => {
+  const rows: [Situation, edges: string, expected: string, hasIpv6?: boolean][] = [
+    [{ silent: 'a' }, 'abc', 'bc'],
+    [{ waiting: 'a' }, 'abc', 'bc'],
+    [{ waiting: 'a' }, 'ab', 'b'],
+    [{ silent: 'a' }, 'ab', 'b'],
+    [{ waiting: 'a' }, 'a', 'a'],
+    [{ waiting: 'ab' }, 'ab', 'ab'],
+    [{ waiting: 'a', silent: 'b' }, 'ab', 'a'],
+    [{ waiting: 'a', silent: 'b' }, 'abc', 'ac'],
+    [{ waiting: 'a', silent: 'b' }, 'abcd', 'cd'],
+    [{ silent: 'bc' }, 'abc', 'abc'],
+    [{ waiting: 'a', stale: 'b' }, 'ab', 'a'],
+    [{ waiting: 'a', broken: 'bc' }, 'abc', 'ab'],
+    [{ silent: 'a', policy: 'allow DE' }, 'abc', 'a'],
+    [{ waiting: 'a' }, 'abc', 'abc', true],
+  ]
+  for (const [situation, edges, expected, hasIpv6 = false] of rows) {
+    const named = open(situation, edgesOf(edges))
+    const answers = Array.from({ length: 20 }, () => letters(named.forAnswer('shop', undefined, hasIpv6)))
+    assert.deepEqual([...new Set(answers)], [expected], JSON.stringify([situation, edges]))
+  }
+})
+
+test('a returning edge is in its share of the answers', () => {
+  const named = open({ returning: 'a' })
+  const answers = Array.from({ length: 400 }, () => letters(named.forAnswer('shop', undefined, false)))
+  assert.deepEqual(new Set(answers), new Set(['abc', 'bc']))
+  assert.ok(Math.abs(answers.filter(answer => answer === 'abc').length - 100) <= 5)
 })

@@ -57,12 +57,16 @@ type Known = {
 const sitesMax = 1000
 const levels = 10
 const anyAddress = {}
+/** An edge that only waits still comes before a silent one. */
+const waitingShare = 0.001
 
 export class NamedEdges {
   readonly #options: NamedEdgesOptions
   readonly #sites: () => LRUCache<string, Known>
   readonly #thinned: () => WeakMap<Edges, readonly Edges[]>
   readonly #overIpv6: () => WeakMap<Edges, Edges>
+  readonly #steady: () => WeakMap<Edges, readonly Edges[]> | undefined
+  #steadyAnswers = 0
   #answers = 0
 
   constructor(options: NamedEdgesOptions) {
@@ -73,6 +77,9 @@ export class NamedEdges {
     this.#sites = memoizePair(admission, stateOfEdges, empty)
     this.#thinned = memoize(standings, () => new WeakMap())
     this.#overIpv6 = memoize(standings, () => new WeakMap())
+    this.#steady = memoize(liveEdges, live =>
+      live.every(edge => steadinessOf(edge, options.withdrawals) === 1) ? undefined : new WeakMap(),
+    )
   }
 
   /** Returns `liveEdges()` itself if all of them qualify. `only` lists the edges that a zone admits. */
@@ -87,7 +94,8 @@ export class NamedEdges {
     const working = this.of(label, only)
     const mayNeedSpare = working.length === 1 && this.#options.members().length > 2
     const answered = mayNeedSpare ? this.#listsOf(label, only).answered : working
-    const edges = hasIpv6 ? this.#workingOverIpv6(answered) : answered
+    const usable = hasIpv6 ? this.#workingOverIpv6(answered) : answered
+    const edges = mayNeedSpare ? usable : this.#withoutUnsteady(usable, hasIpv6)
     const { shares } = this.#options.standings()
     if (shares.size === 0) return edges
     let lists = this.#thinned().get(edges)
@@ -96,6 +104,16 @@ export class NamedEdges {
     const list = lists[Math.floor(((this.#answers++ * Math.SQRT2) % 1) * levels)]!
     const lacksTwo = hasIpv6 && list.findIndex(isOverIpv6) === list.findLastIndex(isOverIpv6)
     return lacksTwo ? edges : list
+  }
+
+  /** Keeps at least half of the edges, and an IPv6 address: if most edges look unsteady, the fault may be here. */
+  #withoutUnsteady(edges: Edges, hasIpv6: boolean): Edges {
+    const known = this.#steady()
+    if (known === undefined) return edges
+    let lists = known.get(edges)
+    if (lists === undefined) known.set(edges, (lists = steadyLists(edges, this.#options.withdrawals)))
+    const list = lists[Math.floor(((this.#steadyAnswers++ * Math.E) % 1) * lists.length)]!
+    return hasIpv6 && !list.some(isOverIpv6) ? edges : list
   }
 
   #isUsual(label: string): boolean {
@@ -180,6 +198,19 @@ export class NamedEdges {
 }
 
 const isOverIpv6 = ({ ipv6 }: LiveEdge): boolean => ipv6 !== ''
+
+/** Returns the part of its usual answers that an edge gets: 1 unless it is silent, or has failed recently. */
+export function steadinessOf(edge: LiveEdge, withdrawals: Pick<Network['withdrawals'], 'of'>): number {
+  return edge.isSilent ? 0 : (withdrawals.of(edge.peer)?.returnShare ?? 1)
+}
+
+/** Returns a list for each quarter of the answers. Shares count relative to the median. */
+function steadyLists(edges: Edges, withdrawals: Network['withdrawals']): Edges[] {
+  const shareOf = (edge: LiveEdge): number =>
+    edge.isSilent ? 0 : Math.max(waitingShare, steadinessOf(edge, withdrawals))
+  const median = edges.map(shareOf).sort((a, b) => a - b)[Math.floor(edges.length / 2)] ?? 0
+  return [0.25, 0.5, 0.75, 1].map(level => edges.filter(edge => shareOf(edge) >= median * level))
+}
 
 /** Shares count relative to the median, so every result has half of the edges, and at least two. */
 function thinnedLists(edges: Edges, shares: Standings['shares']): Edges[] {

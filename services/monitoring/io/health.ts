@@ -108,6 +108,10 @@ export class Health {
     context.stack.defer(startInterval(backupMs, () => health.#checkBackup(), onError))
     context.stack.defer(startInterval(turnMs, async () => health.#checkDisk(), onError))
     health.#watchDisks(context.stack)
+    // Others read the condition as soon as this edge has refuted their suspicion.
+    parts.network.onChange(() => {
+      if (parts.network.overlay.returnShare() !== health.#published.returnShare) health.#publish()
+    })
     return health
   }
 
@@ -290,6 +294,7 @@ export class Health {
       hasOldRights: network.standing.isBehind,
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,
+      returnShare: network.overlay.returnShare(),
       lacksIpv6: this.#ipv6.isMissing,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
       incompleteSites: [...incomplete, ...disputed, ...unpaidSites].sort().slice(0, withdrawnMax),
