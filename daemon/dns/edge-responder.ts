@@ -1,5 +1,6 @@
 // The responder of an edge. The DNS thread runs it on its replica, and the main thread on the original data.
 
+import { oncePerTurn, realClock } from '../../base/io/clock.ts'
 import { memoize } from '../../base/memoize.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import type { Settings } from '../../config/all-settings.ts'
@@ -9,15 +10,19 @@ import {
   type ResponderOptions,
 } from '../../resolver/authoritative/responder.ts'
 import type { EdgeSelection } from '../../resolver/authoritative/site-addresses.ts'
+import { httpsData } from '../../resolver/selection/https-record.ts'
+import { type Name, parseName } from '../../resolver/wire/name.ts'
+import type { RecordData } from '../../resolver/wire/rdata.ts'
 import type { EdgeAddress, Servers } from '../../resolver/zone/edge-name-servers.ts'
 import { siteAlpn, tlsPortOf } from '../../resolver/zone/edge-tls.ts'
-import { createSuffixZone, defaultTtls, type Ttls } from '../../resolver/zone/suffix-zone.ts'
+import { createSuffixZone, defaultTtls, hostOf, type Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
 import type { Network } from '../../services/live-network.ts'
 import type { EdgeChooser } from '../../services/selection/choose-edges.ts'
 import type { NamedEdges } from '../../services/selection/named-edges.ts'
+import { createNextEdges } from '../../services/selection/next-edge.ts'
 import { answeringFrom, ratesOf, type SharedProtection } from './responder-options.ts'
 import { openOnlineSuffix } from './suffix-signing.ts'
 
@@ -47,7 +52,7 @@ export async function createEdgeResponder(
   const { settings, meter, log } = context
   const { names, zones, onNoZone, zoneCounter } = sources
   const suffix = settings['edge.suffix']
-  const edges = edgesOf(sources)
+  const edges = edgesOf(sources, parseName(suffix))
   const ttls = ttlsOf(settings)
   const online = await openOnlineSuffix(context)
   const signed = online?.sign(createSuffixZone({ suffix, names, servers: edges, ttls }), edges, zones)
@@ -71,7 +76,7 @@ export async function createEdgeResponder(
   return { respond, respondWith: others => createResponder({ ...common, suffixes: [], zones: others }) }
 }
 
-function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Servers {
+function edgesOf({ network, clients, named }: AnswerSources, apex: Name): EdgeSelection & Servers {
   // An edge has one address object until the edges change, so that the responder finds its encoded records.
   const addresses = memoize(network.liveEdges, live => {
     const httpsPort = tlsPortOf(live)
@@ -86,6 +91,8 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
     }
   })
   const isIpv4Only = memoize(network.liveEdges, live => live.every(({ ipv6 }) => !ipv6))
+  const nextEdges = createNextEdges(network, clients, oncePerTurn(realClock.now))
+  const nextRecords = new WeakMap<EdgeAddress, readonly RecordData[]>()
   return {
     near(site, client, countMax, hasIpv6, only) {
       if (hasIpv6 && isIpv4Only()) return []
@@ -98,6 +105,16 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
           ? clients.nearestEdges(client, countMax, hasIpv6)
           : clients.nearestOf(among, client, countMax, hasIpv6)
       return near.map(addresses())
+    },
+    next(site, client, inAnswer, only) {
+      const edge = nextEdges(named.of(site, only), clients.areaOf(client)).find(
+        edge => !inAnswer.includes(addresses()(edge)) && !network.withdrawals.hasLeft(edge.peer, site),
+      )
+      if (edge === undefined) return []
+      const address = addresses()(edge)
+      if (!nextRecords.has(address))
+        nextRecords.set(address, httpsData([address], siteAlpn, hostOf(serverName(edge.peerKey), apex)))
+      return nextRecords.get(address)!
     },
     scopeBits: clients.scopeBits,
     servers: memoize(network.readyEdges, ready =>

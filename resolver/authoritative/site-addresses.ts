@@ -8,6 +8,7 @@
 
 import { type ClientPrefix, clientPrefix, type Subnet } from '../selection/client-subnet.ts'
 import { classes, types } from '../wire/codes.ts'
+import type { RecordData } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import { unavailable } from '../zone/look-up-name.ts'
@@ -27,6 +28,13 @@ export interface EdgeSelection {
     hasIpv6: boolean,
     admitted?: ReadonlySet<string>,
   ): readonly EdgeAddress[]
+  /** Returns HTTPS records of priority 2, for an edge that may serve `site` and is not among `named`. */
+  next?(
+    site: string,
+    client: ClientPrefix,
+    named: readonly EdgeAddress[],
+    admitted?: ReadonlySet<string>,
+  ): readonly RecordData[]
   /** Returns how many bits of `client` the result of `near` depends on (resolver/selection/prefix-map.ts). */
   scopeBits?(client: ClientPrefix): number
 }
@@ -76,7 +84,9 @@ export class SiteAddresses {
     // There may be edges but none with IPv6.
     if (edges.length === 0 && (type !== types.AAAA || this.#near(site, client, false).length === 0))
       return unavailable
-    const data = this.#cache.dataOf(edges, type)
+    let data = this.#cache.dataOf(edges, type)
+    if (type === types.HTTPS && data.length > 0 && site.hosts === undefined)
+      data = data.concat(this.#options.edges.next?.(site.site, client, edges, site.admitted) ?? [])
     const ttlS = site.hosts?.ttlS ?? this.#options.ttlS
     const own: readonly ResourceRecord[] | undefined =
       site.signed === undefined

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { types } from '../wire/codes.ts'
+import { parseName } from '../wire/name.ts'
 import { dataText } from '../wire/presentation.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 import { httpsData } from './https-record.ts'
@@ -35,3 +36,8 @@ for (const [what, given, alpn, text] of rows) {
     assert.equal(texts.join().replaceAll('"', ''), text.replaceAll('"', ''))
   })
 }
+
+test('a record with a target has priority 2', () => {
+  const [data] = httpsData([at(443)], ['h2'], parseName('e-1.ns.inxt'))
+  assert.equal(dataText(data!, types.HTTPS).replaceAll('"', ''), '2 e-1.ns.inxt. alpn=h2 ipv4hint=192.0.2.9')
+})

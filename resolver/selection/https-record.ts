@@ -7,6 +7,7 @@
 import { concatBytes } from '../../base/bytes.ts'
 import { assert } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { type Name, nameOctets, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
 import type { EdgeAddress } from '../zone/edge-name-servers.ts'
 
@@ -16,16 +17,21 @@ const usualPort = 443
 
 /**
  * Returns one record in ServiceMode with priority 1 for the owner itself, or none. `alpn` lists protocols (`h2`),
- * preferred first. `h3` precedes them if all edges serve it.
+ * preferred first. `h3` precedes them if all edges serve it. With a `target`, the record has priority 2.
  */
-export function httpsData(edges: readonly EdgeAddress[], alpn: readonly string[]): RecordData[] {
+export function httpsData(
+  edges: readonly EdgeAddress[],
+  alpn: readonly string[],
+  target: Name = rootName,
+): RecordData[] {
   assert(alpn.length > 0, 'an HTTPS record needs a protocol')
   const port = edges[0]?.httpsPort ?? 0
   if (port === 0 || edges.some(({ httpsPort }) => httpsPort !== port)) return []
   const offered = edges.every(({ hasHttp3 }) => hasHttp3) ? ['h3', ...alpn] : alpn
   const ids = offered.map(id => Buffer.concat([Uint8Array.of(id.length), Buffer.from(id, 'latin1')]))
   const bytes = concatBytes([
-    Uint8Array.of(0, 1, 0),
+    Uint8Array.of(0, target === rootName ? 1 : 2),
+    nameOctets(target),
     parameter(keys.alpn, ids),
     parameter(keys.port, port === usualPort ? [] : [Uint8Array.of(port >>> 8, port & 0xff)]),
     parameter(

@@ -212,7 +212,7 @@ export function serverSet(servers: readonly Server[], apex: Name, ttlS: number):
   }
 }
 
-function hostOf(server: string, apex: Name): Name {
+export function hostOf(server: string, apex: Name): Name {
   return childOf(server, childOf('ns', apex))
 }
 
