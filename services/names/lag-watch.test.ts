@@ -196,14 +196,15 @@ for (const [others, withinS, standing] of [
     assert.deepEqual(await pass(2), current)
   })
 
-test('an edge with an old block leaves DNS before any change if too few peers could attest one', async () => {
-  const { world, own, pass } = setUp()
-  Object.assign(world, { isRegular: true, silent: 3 })
-  own.isFrozen = true
-  assert.deepEqual(await pass(25), { ...behind, isIncomplete: true })
-  world.silent = 2
-  assert.deepEqual(await pass(13), behind)
-})
+for (const fault of [{ isFrozen: true }, { fails: true }])
+  test(`an edge leaves DNS before any change if too few peers could attest one: ${JSON.stringify(fault)}`, async () => {
+    const { world, own, pass } = setUp()
+    Object.assign(world, { isRegular: true, silent: 3 })
+    Object.assign(own, fault)
+    assert.deepEqual(await pass(25), { ...behind, isIncomplete: true })
+    world.silent = 2
+    assert.deepEqual(await pass(13), behind)
+  })
 
 test('if all edges share a frozen endpoint, none withdraws, and none denies a name', async () => {
   const { world, own, pass } = setUp()
@@ -228,7 +229,7 @@ test('an edge falls behind when a second peer confirms the first', async () => {
   own.fails = true
   assert.deepEqual(await pass(60), { ...current, isCurrent: false })
   world.silent = 4
-  assert.deepEqual(await pass(5), behind)
+  assert.deepEqual(await pass(5), { ...behind, isIncomplete: true })
 })
 
 test('one peer cannot use a short pause of the chain against an edge', async () => {

@@ -169,8 +169,10 @@ export class LagWatch {
     return Math.abs(this.#options.date() - (this.#options.status().minedAt ?? 0))
   }
 
+  /** The pace is that of the last request that worked, so it stays fresh while the endpoints fail. */
   #isFrozen(): boolean {
-    return this.#isBehind && this.#options.status().pace !== 'fresh'
+    const { pace, fault } = this.#options.status()
+    return this.#isBehind && (pace !== 'fresh' || fault !== undefined)
   }
 
   #isRecountDue(): boolean {
