@@ -303,7 +303,7 @@ export class Swarm extends VirtualTime {
   /** Returns whether the event changes the member table. */
   #emit(peer: Peer, event: MembershipEvent): boolean {
     this.onEvent({ at: this.now, peer, event })
-    if (event.kind === 'sampled' || event.kind === 'placed') return false
+    if (event.kind === 'sampled' || event.kind === 'placed' || event.kind === 'indirect') return false
     this.#transcript.update(`${this.now} ${peer.index} ${event.kind}\n`)
     return true
   }

@@ -19,8 +19,9 @@ import {
   type HttpResponse,
 } from './http-client.ts'
 import { upgrade } from './http-upgrade.ts'
-import { currentReader, proofHeaders } from './key-proofs.ts'
+import { currentReader, proofHeaders, viewAsField } from './key-proofs.ts'
 import { secretHeaders } from './local-secret.ts'
+import { detourTo, untilDetour } from './pinned/detours.ts'
 import { dialEdge, type EdgeAddress, edgeOrigin, reachedAddress } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { graceMs, MultiplexedConnection } from './pinned/multiplexed-connection.ts'
@@ -167,10 +168,17 @@ export async function requestEdge(
   const response = shared && (await shared.request(edge, target, options))
   if (response !== undefined) return response
   if (peerKey !== undefined) {
-    const { totalMs = dialMs, connectMs = totalMs, signal } = options
-    const connect = async (): Promise<Duplex> =>
-      shared?.takeSpare() ?? openPinned(edge, Math.min(dialMs, connectMs + graceMs), signal)
-    return through.request(url, { ...options, connect, pool: `${peerKey} ${ownKey && keyText(ownKey)}` })
+    const { totalMs = dialMs, connectMs = totalMs, headers = {} } = options
+    // On a detour the caller is this edge, so requests on behalf of a person stay direct.
+    const detour = headers['authorization'] || headers[viewAsField] ? undefined : detourTo(peerKey)
+    if (detour) return through.request(url, { ...options, connect: detour, pool: `${peerKey} detour` })
+    return untilDetour(peerKey, broken => {
+      const signal = options.signal ? AbortSignal.any([options.signal, broken]) : broken
+      const connect = async (): Promise<Duplex> =>
+        shared?.takeSpare() ?? openPinned(edge, Math.min(dialMs, connectMs + graceMs), options.signal)
+      const pool = `${peerKey} ${ownKey && keyText(ownKey)}`
+      return through.request(url, { ...options, signal, connect, pool })
+    })
   }
   const isPrivate = options.body?.length || options.headers?.['authorization'] || options.headers?.['cookie']
   if (edge.lacksKey && edge.connect === undefined && isPrivate)

@@ -31,6 +31,7 @@ export async function openGossip(
   { id, sign }: Identity,
   verify: Verify,
   onMembers: () => void,
+  onIndirect: (peer: PeerId) => void,
 ): Promise<Gossip> {
   const { settings, log, meter, stack } = context
   const { failures, notePlannedStop } = await openOwnFailures(context)
@@ -69,6 +70,7 @@ export async function openGossip(
     if (event.kind === 'refuted') failures.refuted(realClock.now())
     if (event.kind === 'placed' || event.kind === 'sampled') onHeard(realClock.now())
     else if (event.kind === 'refused') meter.count(`membership.refused.${event.reason}`)
+    else if (event.kind === 'indirect') onIndirect(event.member.id)
     else {
       const { id: peer, host, port } = event.member
       const level = ['joined', 'failed', 'left'].includes(event.kind) ? 'info' : 'debug'

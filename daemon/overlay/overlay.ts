@@ -3,7 +3,9 @@
 
 import { join } from 'node:path'
 import type { OverlayStatus } from '../../base/api/edge.ts'
+import { toHex } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { setDetour } from '../../base/io/pinned/detours.ts'
 import { memoize } from '../../base/memoize.ts'
 import { noLabel } from '../../overlay/coordinates/coordinate.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
@@ -31,12 +33,14 @@ export async function openOverlay(
   trust: Omit<ValidationOptions, 'verify'>,
   registry: Pick<Registry, 'edges'> = { edges: () => [] },
   requiresKeys = (): boolean => false,
+  isPrivate = false,
 ): Promise<Overlay> {
   const { settings, folder, stack } = context
   const at = { host: settings['edge.address'], port: settings['overlay.port'] }
   const identity = await openIdentity(join(folder, 'identity.pem'))
   const verify = createVerify()
-  const channel = createChannel(context, registry)
+  let members = (): readonly Member[] => []
+  const channel = createChannel(context, registry, isPrivate, () => members())
   // Release 0.9.0 demands this service. It takes an edge without it for one that may be called over plain HTTP.
   channel.listen('plain-http', { accept: () => stream => void stream.end().resume() })
   const listenHost = overlayListenAddress(settings)
@@ -48,10 +52,14 @@ export async function openOverlay(
   })
   stack.defer(() => host.close())
   let grid: Grid | undefined
-  const gossip = await openGossip(context, at, identity, verify, () => {
+  const onMembers = (): void => {
     grid?.membersChanged()
     onChange()
+  }
+  const gossip = await openGossip(context, at, identity, verify, onMembers, peer => {
+    if (!channel.routes.broken().has(peer)) channel.routes.doubt(peer)
   })
+  members = () => gossip.membership.live()
   const admitted = memoize(
     () => (requiresKeys() ? registry.edges() : undefined),
     edges => edges && new Set(edges.map(edge => withPeer(edge).peer)),
@@ -104,14 +112,28 @@ export async function openOverlay(
   }
 }
 
-function createChannel({ log }: EdgeContext, registry: Pick<Registry, 'edges'>): PeerChannel {
+function createChannel(
+  { log }: EdgeContext,
+  registry: Pick<Registry, 'edges'>,
+  isPrivate: boolean,
+  members: () => readonly Member[],
+): PeerChannel {
   const addresses = memoize(
     () => registry.edges(),
     edges =>
       new Map(edges.map(edge => [withPeer(edge).peer, { host: edge.address, port: edge.overlayPort }])),
   )
-  return new PeerChannel({
+  const channel: PeerChannel = new PeerChannel({
+    isPrivate,
+    livePeers: () => members().flatMap(({ id, host }) => (addresses().get(id)?.host === host ? id : [])),
     addressOf: peer => addresses().get(peer),
+    onRoute(peer, isRelayed) {
+      const edge = addresses().get(peer)?.host
+      if (isRelayed) log.info({ edge }, 'the route to an edge is broken, and a third edge relays')
+      else log.info({ edge }, 'the route to an edge is no longer relayed')
+      setDetour(`0x${toHex(publicKeyOf(peer))}`, isRelayed ? () => channel.connect(peer, 'api') : undefined)
+    },
     onBug: err => log.error({ err }, 'a request of another edge failed because of a bug'),
   })
+  return channel
 }

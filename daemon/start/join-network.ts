@@ -73,6 +73,7 @@ export async function joinNetwork(
     names.proofs,
     chain.follower.registry,
     () => chain.team().rosterOf() !== undefined,
+    isPrivateNetwork(chain.addresses),
   )
   events.on('chain', ({ edges, teams }) => void ((edges || teams) && overlay.registryChanged()))
   chain.builtIn?.possibleEdges.watch(overlay)

@@ -5,7 +5,13 @@ import type { Libp2p } from 'libp2p'
 
 type Libp2pStream = Awaited<ReturnType<Libp2p['dialProtocol']>>
 
-/** A `MuxedStream`, or the TLS socket of a bulk stream. */
+/** Wait for an answer after which the route is checked. */
+export const overdueMs = 1000
+
+/**
+ * A `MuxedStream`, or the TLS socket of a bulk stream. The event `overdue` makes the channel check the route. The event
+ * `superseded` tells the user of a relayed stream that a new one would be direct.
+ */
 export interface ChannelStream extends Duplex {
   setTimeout(ms: number, onTimeout?: () => void): this
 }
@@ -20,6 +26,7 @@ export class MuxedStream extends Duplex implements ChannelStream {
   #isFull = false
   #isResuming = false
   #idleTimer: NodeJS.Timeout | undefined
+  #overdueTimer: NodeJS.Timeout | undefined
   #reply: { readonly skip: SkipReply; received: Buffer } | undefined
 
   /** With `skip`, the data begins with a reply that readers do not get. The event `accepted` follows that reply. */
@@ -29,10 +36,14 @@ export class MuxedStream extends Duplex implements ChannelStream {
     this.#reply = skip && { skip, received: Buffer.alloc(0) }
     stream.addEventListener('message', ({ data }) => {
       this.#idleTimer?.refresh()
+      clearTimeout(this.#overdueTimer)
+      this.#overdueTimer = undefined
       // Joining the parts would copy them.
       for (const part of data instanceof Uint8Array ? [data] : data) this.#receive(part)
       if (!this.#isResuming) this.#pauseIfFull()
     })
+    const events: EventTarget = stream
+    events.addEventListener('superseded', () => this.emit('superseded'))
     stream.addEventListener('remoteCloseWrite', () => {
       this.#isComplete = true
     })
@@ -64,6 +75,8 @@ export class MuxedStream extends Duplex implements ChannelStream {
   override _writev(chunks: { chunk: Uint8Array }[], done: (error?: Error) => void): void {
     const stream = this.#stream
     this.#idleTimer?.refresh()
+    if (stream.direction === 'outbound')
+      this.#overdueTimer ??= setTimeout(() => this.emit('overdue'), overdueMs).unref()
     try {
       stream.send(chunks.length === 1 ? chunks[0]!.chunk : Buffer.concat(chunks.map(({ chunk }) => chunk)))
     } catch (error) {
@@ -91,6 +104,7 @@ export class MuxedStream extends Duplex implements ChannelStream {
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     clearTimeout(this.#idleTimer)
+    clearTimeout(this.#overdueTimer)
     this.#stream.abort(error ?? new Error('the stream is no longer needed'))
     done(error)
   }

@@ -8,10 +8,12 @@ import { connect, createServer, type Socket } from 'node:net'
 import { connect as connectTls, TLSSocket } from 'node:tls'
 import {
   type ComponentLogger,
+  type Connection,
   type ListenerEvents,
   type Transport,
   TypedEventEmitter,
   transportSymbol,
+  type Upgrader,
 } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { listenTcp } from '../../base/io/listen.ts'
@@ -19,6 +21,7 @@ import { pinnedOptions, remotePeerOf } from '../../base/io/pinned/key-certificat
 import { networkOf } from '../../base/ip-address.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
+import type { ChannelStream } from './channel-stream.ts'
 import { SocketConnection } from './socket-connection.ts'
 
 export interface PortOptions {
@@ -40,7 +43,7 @@ const onlyTcp = (all: Multiaddr[]): Multiaddr[] => all.filter(one => /^\/ip4\/[^
 export class OverlayPort {
   /** Takes over an inbound TLS connection, and has to limit their number. */
   onTls: (socket: TLSSocket, peer: PeerId) => void = socket => void socket.destroy()
-  #onLibp2p: (socket: Socket) => void = socket => void socket.destroy()
+  #libp2p: { readonly logger: ComponentLogger; readonly upgrader: Upgrader } | undefined
   readonly #options: PortOptions
   readonly #server = createServer(socket => this.#accept(socket))
   readonly #sockets = new Set<Socket>()
@@ -77,43 +80,59 @@ export class OverlayPort {
     }
   }
 
-  /** Announces no address, because membership knows them all. */
-  readonly transport = ({ logger }: { logger: ComponentLogger }): Transport => {
-    const log = logger.forComponent('inxt:tcp')
-    return {
-      [transportSymbol]: true,
-      [Symbol.toStringTag]: 'overlay port',
-      listenFilter: onlyTcp,
-      dialFilter: onlyTcp,
-      dial: async (remoteAddr, options) => {
-        const [host, port] = remoteAddr.getComponents().map(({ value }) => value)
-        const socket = this.#track(connect(Number(port), host!))
-        try {
-          await once(socket, 'connect', { signal: options.signal })
-          const connection = new SocketConnection(socket, { remoteAddr, direction: 'outbound', log })
-          return await options.upgrader.upgradeOutbound(connection, options)
-        } catch (error) {
-          socket.destroy()
-          throw error
-        }
-      },
-      createListener: ({ upgrader }) => {
-        this.#onLibp2p = socket => {
-          const remoteAddr = multiaddrOf(socket.remoteAddress!, socket.remotePort!)
-          const connection = new SocketConnection(socket, { remoteAddr, direction: 'inbound', log })
-          upgrader
-            .upgradeInbound(connection, { signal: AbortSignal.timeout(handshakeMs) })
-            .catch(() => socket.destroy())
-        }
-        const listener = {
-          async listen() {},
-          getAddrs: () => [],
-          updateAnnounceAddrs() {},
-          close: async () => this.close(),
-        }
-        return Object.assign(new TypedEventEmitter<ListenerEvents>(), listener)
-      },
+  /** Runs the handshake of libp2p. If `remoteAddr` ends with a peer, its key must answer. */
+  async upgradeOutbound(
+    socket: ChannelStream,
+    remoteAddr: Multiaddr,
+    signal: AbortSignal,
+  ): Promise<Connection> {
+    try {
+      return await this.#libp2p!.upgrader.upgradeOutbound(this.#wrap(socket, remoteAddr, 'outbound'), {
+        signal,
+      })
+    } catch (error) {
+      socket.destroy()
+      throw error
     }
+  }
+
+  /** Like `upgradeOutbound`, for the other side. A failure only closes the socket. */
+  async upgradeInbound(socket: ChannelStream, remoteAddr: Multiaddr): Promise<void> {
+    await this.#libp2p!.upgrader.upgradeInbound(this.#wrap(socket, remoteAddr, 'inbound'), {
+      signal: AbortSignal.timeout(handshakeMs),
+    }).catch(() => socket.destroy())
+  }
+
+  /** Announces no address, because membership knows them all. */
+  readonly transport = ({ logger }: { logger: ComponentLogger }): Transport => ({
+    [transportSymbol]: true,
+    [Symbol.toStringTag]: 'overlay port',
+    listenFilter: onlyTcp,
+    dialFilter: onlyTcp,
+    dial: async (remoteAddr, { signal }) => {
+      const [host, port] = remoteAddr.getComponents().map(({ value }) => value)
+      const socket = this.#track(connect(Number(port), host!))
+      await once(socket, 'connect', { signal }).catch(error => {
+        socket.destroy()
+        throw error
+      })
+      return this.upgradeOutbound(socket, remoteAddr, signal)
+    },
+    createListener: ({ upgrader }) => {
+      this.#libp2p = { logger, upgrader }
+      const listener = {
+        async listen() {},
+        getAddrs: () => [],
+        updateAnnounceAddrs() {},
+        close: async () => this.close(),
+      }
+      return Object.assign(new TypedEventEmitter<ListenerEvents>(), listener)
+    },
+  })
+
+  #wrap(socket: ChannelStream, remoteAddr: Multiaddr, direction: Connection['direction']): SocketConnection {
+    const log = this.#libp2p!.logger.forComponent('inxt:tcp')
+    return new SocketConnection(socket, { remoteAddr, direction, log })
   }
 
   #track<One extends Socket>(socket: One): One {
@@ -146,7 +165,7 @@ export class OverlayPort {
       socket.pause().unshift(first)
       if (first[0] !== handshakeRecord) {
         clearTimeout(deadline)
-        return this.#onLibp2p(socket)
+        return void this.upgradeInbound(socket, multiaddrOf(socket.remoteAddress!, socket.remotePort!))
       }
       const secure = new TLSSocket(socket, { isServer: true, ...pinnedOptions(this.#options.key) })
       secure.on('error', () => secure.destroy()).once('close', () => socket.destroy())

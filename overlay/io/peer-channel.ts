@@ -4,32 +4,32 @@
 // Both prove the key of each side. An edge counts as one only if it also has a connection at its registered address:
 // a registry entry and gossip are signed by the edge, and a TCP connection is not. Every stream begins with a message
 // that names a service and a subject, and the other side accepts or refuses it (channel-messages.ts).
+// While the route to an edge is broken, its connection passes through a third edge (peer-routes.ts).
 //
 // See docs/decisions/0026-one-channel-between-edges.md.
 
 import { once } from 'node:events'
-import { peerIdFromString } from '@libp2p/peer-id'
-import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
-import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
 import { BulkStreams } from './bulk-streams.ts'
 import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
-import { type ChannelStream, MuxedStream } from './channel-stream.ts'
+import { type ChannelStream, MuxedStream, overdueMs } from './channel-stream.ts'
+import { relayOf } from './circuits.ts'
 import type { OverlayPort } from './overlay-port.ts'
+import { hostOf, openingMs, PeerRoutes, type RouteOptions } from './peer-routes.ts'
 import { channelProtocol, proposal, replyBytesMax, replyIn } from './stream-opening.ts'
 import { fetchWarmup, sendWarmup, warmupService } from './warm-connections.ts'
 
 /** The other side of a stream. */
 export interface Caller {
   readonly peer: PeerId
-  /** The connection came from this IP address. */
+  /** The connection came from this IP address. For a relayed one, the registered address. */
   readonly address: string
+  readonly isRelayed?: boolean
 }
 
 export interface ChannelService {
@@ -50,12 +50,8 @@ interface StreamOptions {
    * The first such stream also has its connection warmed up.
    */
   readonly isEager?: boolean | undefined
-}
-
-export interface PeerChannelOptions {
-  /** Returns the registered address of an edge, or undefined for any other peer. */
-  readonly addressOf: (peer: PeerId) => Address | undefined
-  readonly onBug: (error: unknown) => void
+  /** Refuses a connection through a relay. */
+  readonly isDirect?: boolean
 }
 
 /** The edge does not offer the service, or is starting. */
@@ -70,38 +66,43 @@ const publicStreamsMax = 128
 /** Streams shared by all registered edges, so that none can make this edge buffer without limit. */
 const edgeStreamsMax = 4096
 const openingBytesMax = 1024
-/** A new connection and the proof of both addresses take about ten round trips. */
-const openingMs = 4000
 /** Idle timeout of a stream, unless its service sets another. */
 const idleMs = 600_000
 
 export class PeerChannel {
-  readonly #options: PeerChannelOptions
+  readonly #options: RouteOptions
   readonly #services = new Map<string, ChannelService>()
-  readonly #dials = createSingleFlight<Connection>()
   readonly #broken = new WeakSet<Connection>()
   readonly #warmed = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)
   readonly #edgeStreams = new FairShare(edgeStreamsMax)
-  #node: Libp2p | undefined
+  #routes: PeerRoutes | undefined
   #bulk: BulkStreams | undefined
 
-  constructor(options: PeerChannelOptions) {
+  constructor(options: RouteOptions) {
     this.#options = options
     this.listen(warmupService, { accept: () => sendWarmup })
   }
 
   /** Call this before the node starts. */
   async attach(node: Libp2p, port: OverlayPort): Promise<void> {
-    this.#node = node
+    this.#routes = new PeerRoutes(node, { channel: this, port }, this.#options)
     await node.handle(
       channelProtocol,
       (stream, from) =>
-        void this.#accept(new MuxedStream(stream), { peer: `${from.remotePeer}`, address: hostOf(from) }),
+        void this.#accept(new MuxedStream(stream), {
+          peer: `${from.remotePeer}`,
+          address: hostOf(from),
+          isRelayed: relayOf(from) !== undefined,
+        }),
       { maxInboundStreams: 2 * streamsMax, maxOutboundStreams: 2 * streamsMax },
     )
     this.#bulk = new BulkStreams(port)
     port.onTls = (socket, peer) => void this.#accept(socket, { peer, address: socket.remoteAddress ?? '' })
+  }
+
+  get routes(): Pick<PeerRoutes, 'broken' | 'doubt'> {
+    return this.#routes!
   }
 
   /** A second service with the same name fails an assertion. */
@@ -124,30 +125,34 @@ export class PeerChannel {
   ): Promise<ChannelStream> {
     const connection = await this.#connectionTo(peer, signal)
     const host = hostOf(connection)
+    const isDirect = relayOf(connection) === undefined
+    if (options.isDirect && !isDirect) throw new Fault('net/unreachable', `the route to ${host} is broken`)
+    const doubt = (): void => this.routes.doubt(peer)
     let stream: ChannelStream | undefined
     const abort = (): void => void stream?.destroy(signal.reason)
     const stopTimer = (): void => signal.removeEventListener('abort', abort)
     signal.addEventListener('abort', abort)
     try {
       const address = this.#options.addressOf(peer)
-      if (options.isBulk && address !== undefined) stream = await this.#bulk?.open(connection, address)
+      if (options.isBulk && isDirect && address !== undefined)
+        stream = await this.#bulk?.open(connection, address)
       signal.throwIfAborted()
       if (stream !== undefined) {
         writeMessage(stream, 0, opening)
         const reply = await readMessage(stream, replyBytesMax)
         if (reply.isError) throw refusalIn(reply, host)
         stopTimer()
-        return stream
+        return stream.on('overdue', doubt)
       }
       const muxed = await connection.newStream(channelProtocol, { signal })
-      stream = new MuxedStream(muxed, received => this.#skipReply(received, connection))
+      stream = new MuxedStream(muxed, received => this.#skipReply(received, connection)).on('overdue', doubt)
       signal.throwIfAborted()
       stream.once('accepted', stopTimer).once('close', stopTimer).cork()
       stream.write(proposal)
       writeMessage(stream, 0, opening)
       stream.uncork()
-      if (options.isEager) this.#warmUp(peer, connection)
-      else await once(stream, 'accepted')
+      if (!options.isEager) await once(stream, 'accepted')
+      else if (isDirect) this.#warmUp(peer, connection)
       return stream
     } catch (cause) {
       stopTimer()
@@ -178,25 +183,21 @@ export class PeerChannel {
   }
 
   async #connectionTo(peer: PeerId, signal: AbortSignal): Promise<Connection> {
-    const node = this.#node!
+    const routes = this.#routes!
     const address = this.#options.addressOf(peer)
     if (address === undefined)
       throw new Fault('net/unreachable', `${peer.slice(-8)} is not a registered edge`)
-    const { host, port } = address
-    const isProved = (one: Connection): boolean => `${one.remotePeer}` === peer && hostOf(one) === host
-    const open = node
-      .getConnections(peerIdFromString(peer))
-      .filter(one => !this.#broken.has(one))
-      .find(one => isProved(one) && one.status === 'open' && one.streams.length < streamsMax)
+    const hasRoom = (one: Connection): boolean => !this.#broken.has(one) && one.streams.length < streamsMax
+    const open = routes.connectionsTo(peer).find(hasRoom)
     if (open !== undefined) return open
+    const overdue = setTimeout(() => routes.doubt(peer), overdueMs)
     try {
-      const target = multiaddr(`/ip4/${host}/tcp/${port}/p2p/${peer}`)
-      const dial = () => node.dial(target, { force: true, signal: AbortSignal.timeout(openingMs) })
-      const connection = await this.#dials.join(`${target}`, dial, signal)
-      if (isProved(connection)) return connection
-      throw new Error('the edge answered at another address')
+      return await routes.dial(peer, address, signal)
     } catch (cause) {
-      throw unreachable(host, cause)
+      routes.doubt(peer)
+      throw unreachable(address.host, cause)
+    } finally {
+      clearTimeout(overdue)
     }
   }
 
@@ -236,10 +237,6 @@ export class PeerChannel {
 function refusalIn(reply: ChannelMessage, host: string): Fault {
   const fault = faultIn(reply, host)
   return fault.details?.['isUnknownService'] ? new UnknownServiceFault(fault.code, fault.message) : fault
-}
-
-function hostOf({ remoteAddr }: Connection): string {
-  return remoteAddr.getComponents()[0]?.value ?? ''
 }
 
 function unreachable(host: string, cause: unknown): Fault {

@@ -6,8 +6,8 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import type { PeerId } from '../peer-id.ts'
 import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
-import type { ChannelStream } from './channel-stream.ts'
-import type { PeerChannel } from './peer-channel.ts'
+import { type ChannelStream, overdueMs } from './channel-stream.ts'
+import type { Caller, PeerChannel } from './peer-channel.ts'
 
 export interface RequestService {
   readonly name: string
@@ -35,12 +35,12 @@ export class PeerRequests {
   readonly #channel: Pick<PeerChannel, 'connect' | 'listen'>
   readonly #service: RequestService
   readonly #streams = new Map<PeerId, Promise<RequestStream>>()
-  readonly #served = new Map<PeerId, ChannelStream>()
+  readonly #served = new Map<string, ChannelStream>()
 
   constructor(channel: Pick<PeerChannel, 'connect' | 'listen'>, service: RequestService) {
     this.#channel = channel
     this.#service = service
-    channel.listen(service.name, { accept: from => stream => void this.#serve(stream, from.peer) })
+    channel.listen(service.name, { accept: from => stream => void this.#serve(stream, from) })
   }
 
   /** Faults: net/unreachable, and those of the other edge's `answer`. */
@@ -51,8 +51,8 @@ export class PeerRequests {
 
   #open(peer: PeerId): Promise<RequestStream> {
     const { name, bytesMax, isBulk } = this.#service
-    const forget = (): void => void this.#streams.delete(peer)
-    const opening = this.#channel
+    const forget = (): void => void (this.#streams.get(peer) === opening && this.#streams.delete(peer))
+    const opening: Promise<RequestStream> = this.#channel
       .connect(peer, name, '', { isBulk })
       .then(stream => new RequestStream(stream, `edge ${peer.slice(-8)}`, bytesMax, forget))
     opening.catch(forget)
@@ -60,10 +60,11 @@ export class PeerRequests {
     return opening
   }
 
-  async #serve(stream: ChannelStream, from: PeerId): Promise<void> {
-    // An edge opens another stream only if it has lost the last one. More would let it fill the memory.
-    this.#served.get(from)?.destroy()
-    this.#served.set(from, stream)
+  async #serve(stream: ChannelStream, { peer: from, isRelayed }: Caller): Promise<void> {
+    // An edge opens another stream on a route only if it has lost the last one. More would let it fill the memory.
+    const route = isRelayed ? `${from} relayed` : from
+    this.#served.get(route)?.destroy()
+    this.#served.set(route, stream)
     const running = new Set<Promise<void>>()
     try {
       while (stream.writableLength <= queuedBytesMax) {
@@ -76,7 +77,7 @@ export class PeerRequests {
       // The stream has ended, or its message was too large. The other edge notices either.
     }
     stream.destroy()
-    if (this.#served.get(from) === stream) this.#served.delete(from)
+    if (this.#served.get(route) === stream) this.#served.delete(route)
   }
 
   async #respond(stream: ChannelStream, { id, payload }: ChannelMessage, from: PeerId): Promise<void> {
@@ -101,6 +102,13 @@ class RequestStream {
     this.#stream = stream.setTimeout(idleMs, () => stream.destroy())
     this.#edge = edge
     this.#bytesMax = bytesMax
+    let isRetired = false
+    // The event repeats. A request may be about to use this stream at the first one.
+    stream.on('superseded', () => {
+      if (isRetired && this.#waiting.size === 0) stream.destroy()
+      isRetired = true
+      onClose()
+    })
     this.#receive().catch((error: Error) => {
       onClose()
       stream.destroy()
@@ -119,7 +127,11 @@ class RequestStream {
     this.#lastId = (this.#lastId + 1) % 2 ** 32
     const id = this.#lastId
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => settle(this.#unreachable('no response in time')), timeoutMs)
+      const firstMs = Math.min(overdueMs, timeoutMs)
+      let timer = setTimeout(() => {
+        this.#stream.emit('overdue')
+        timer = setTimeout(() => settle(this.#unreachable('no response in time')), timeoutMs - firstMs)
+      }, firstMs)
       const settle = (outcome: Uint8Array | Fault): void => {
         clearTimeout(timer)
         this.#waiting.delete(id)

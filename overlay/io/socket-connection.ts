@@ -1,22 +1,23 @@
-// A TCP socket as a connection of libp2p.
+// A TCP socket, or the stream of a circuit, as a connection of libp2p.
 
-import type { Socket } from 'node:net'
+import { Socket } from 'node:net'
 import {
   AbstractMultiaddrConnection,
   type AbstractMultiaddrConnectionInit,
   type SendResult,
 } from '@libp2p/utils'
+import type { ChannelStream } from './channel-stream.ts'
 import { keepCongestionWindow } from './warm-connections.ts'
 
 /** Edges ping each other four times as often. */
 const idleMs = 120_000
 
 export class SocketConnection extends AbstractMultiaddrConnection {
-  readonly #socket: Socket
+  readonly #socket: ChannelStream
 
-  constructor(socket: Socket, init: AbstractMultiaddrConnectionInit) {
+  constructor(socket: ChannelStream, init: AbstractMultiaddrConnectionInit) {
     super(init)
-    keepCongestionWindow(socket)
+    if (socket instanceof Socket) keepCongestionWindow(socket)
     this.#socket = socket
       .setTimeout(idleMs, () => this.abort(new Error('the connection was idle for too long')))
       .on('data', (bytes: Buffer) => this.onData(bytes))
@@ -34,11 +35,11 @@ export class SocketConnection extends AbstractMultiaddrConnection {
   }
 
   async sendClose(): Promise<void> {
-    this.#socket.destroySoon()
+    this.#socket.end(() => this.#socket.destroy())
   }
 
   sendReset(): void {
-    if (this.#socket.writable) this.#socket.resetAndDestroy()
+    if (this.#socket instanceof Socket && this.#socket.writable) this.#socket.resetAndDestroy()
     else this.#socket.destroy()
   }
 

@@ -5,6 +5,7 @@ import type { PeerId } from '../peer-id.ts'
 import type { Identity } from './identity.ts'
 import { type Host, openHost } from './libp2p-host.ts'
 import { PeerChannel } from './peer-channel.ts'
+import type { RouteOptions } from './peer-routes.ts'
 import { freshIdentity } from './testing-identity.ts'
 
 export interface TestEdge {
@@ -19,13 +20,16 @@ export class TestEdges implements AsyncDisposable {
   readonly addresses = new Map<PeerId, Address>()
   readonly #hosts: Host[] = []
 
-  async add(): Promise<TestEdge> {
+  async add(options: Partial<RouteOptions> = {}): Promise<TestEdge> {
     const identity = await freshIdentity()
     const channel = new PeerChannel({
       addressOf: peer => this.addresses.get(peer),
+      livePeers: () => [...this.addresses.keys()].filter(peer => peer !== identity.id),
+      isPrivate: false,
       onBug(error) {
         throw error
       },
+      ...options,
     })
     const address = { host: `127.0.0.${this.#hosts.length + 2}`, port: 0 }
     const host = await openHost({

@@ -136,7 +136,8 @@ export class FailureDetector {
     if (probe?.sequence !== sequence || probe.id !== target || !probe.helpers.includes(sender.id)) return []
     if (kind === 'indirect-ack') {
       this.#succeed(probe)
-      return []
+      const member = this.#state.table.get(target)
+      return member ? [emit({ kind: 'indirect', member })] : []
     }
     probe.nacks.add(sender.id)
     const haveAllFailed = this.#tuning.isExtended && probe.nacks.size === probe.helpers.length

@@ -20,4 +20,6 @@ export type MembershipEvent =
   | { kind: 'sampled'; member: Member; rttMs: number; coordinate: Uint8Array }
   /** The member pinged this peer and sent its coordinate. */
   | { kind: 'placed'; member: Member; coordinate: Uint8Array }
+  /** The member answered a helper, but has not answered this peer. */
+  | { kind: 'indirect'; member: Member }
   | { kind: 'refused'; reason: Refusal }

@@ -322,6 +322,23 @@ describe('membership', () => {
     assert.deepEqual([vouch!.message.kind, vouch!.message.sequence], ['indirect-ack', 77])
   })
 
+  test('reports a member that answers only a helper', () => {
+    const subject = acquainted([1, 2])
+    let asked: ReturnType<typeof sends>[number] | undefined
+    let now = 0
+    while (asked === undefined) {
+      now = subject.wakeAt()
+      asked = sends(subject.wake(now)).find(({ message }) => message.kind === 'ping-req')
+    }
+    const helper = testMember(asked.to.port - 7000)
+    const target = testKey(7003 - asked.to.port).id
+    const vouch: Message = { kind: 'indirect-ack', ...frame(helper, [], asked.message.sequence), target }
+    const events = subject.receive(vouch, helper, now).flatMap(one => (one.do === 'emit' ? one.event : []))
+    assert.deepEqual(events, [
+      { kind: 'indirect', member: subject.members().find(({ id }) => id === target) },
+    ])
+  })
+
   test('announces its departure once and then stops', () => {
     const subject = acquainted([1])
     const [goodbye] = sends(subject.leave())

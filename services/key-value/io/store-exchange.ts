@@ -144,6 +144,7 @@ function openMessages(
           link.stream = stream
             .once('close', forget)
             .once('end', () => stream.destroy())
+            .once('superseded', () => stream.destroy())
             .resume()
           for (const waiting of link.waiting.splice(0)) writeMessage(stream, 0, waiting)
         },
