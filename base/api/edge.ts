@@ -97,6 +97,7 @@ export const problemKinds = [
   'jump',
   'renewal',
   'traffic',
+  'route',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

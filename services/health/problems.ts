@@ -73,6 +73,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'all edges answer again',
     isWarning: true,
   },
+  route: {
+    effect: 'these edges talk through a third one, which is slower',
+    hint: 'Check the firewalls of both servers, and run `mtr` between them. The direct route returns automatically.',
+    end: 'no route between edges is relayed any more',
+    isWarning: true,
+  },
   space: {
     effect: 'a full disk cannot store new sites and values',
     hint: 'Free some space, or enlarge the disk.',

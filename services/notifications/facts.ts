@@ -39,7 +39,7 @@ export interface ProblemReport {
 
 /** An edge that restarts needs look-ups or visitors to find these again. */
 export const slowKinds = ['certificate', 'signature', 'credential', 'delegation', 'errors']
-const networkKinds = ['changes', 'split', 'partner', ...slowKinds]
+const networkKinds = ['changes', 'split', 'partner', 'route', ...slowKinds]
 /** Problems that sum up failing targets, each of which is an incident of its own. */
 const summaryKinds = ['origin', 'record', 'service']
 /** A failing target causes these problems for its site. */

@@ -66,6 +66,7 @@ export class Watch {
   readonly #sources: WatchSources
   readonly #sites = new FailingSites()
   #awaySince = new Map<string, number>()
+  #relayedBefore: ReadonlySet<string> = new Set()
   #suffix: readonly Finding[] = []
   #suffixAt = 0
   /** Addresses of the serving edges at the last check of the suffix. */
@@ -113,6 +114,7 @@ export class Watch {
     every(endsMs, async () => this.#checkEnds())
     every(limitLookMs, async () => this.#checkAccount())
     every(slowLookMs, () => this.#checkSuffix())
+    every(limitLookMs, async () => this.#checkRoutes())
     if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
     // The saved failures of the last run still count.
@@ -177,6 +179,21 @@ export class Watch {
     problems.setAll(
       'edge',
       gone.map(({ address }) => ({ subject: address, cause: `the edge ${address} does not serve` })),
+    )
+  }
+
+  /** Both ends word a route alike, so that it is one incident. A restart can cause a relay for a moment. */
+  #checkRoutes(): void {
+    const { network, problems } = this.#sources
+    const broken = network.overlay.channel.routes.broken()
+    const lasting = network
+      .registered()
+      .filter(({ peer }) => broken.has(peer) && this.#relayedBefore.has(peer))
+    this.#relayedBefore = new Set(broken.keys())
+    const ends = lasting.map(({ address }) => [address, this.#context.settings['edge.address']].sort())
+    problems.setAll(
+      'route',
+      ends.map(([a, b]) => ({ subject: `${a}-${b}`, cause: `the route between ${a} and ${b} is broken` })),
     )
   }
 
