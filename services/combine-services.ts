@@ -10,6 +10,7 @@ const parts: Record<Exclude<keyof Service, 'routes'>, true> = {
   application: true,
   proxy: true,
   requestLog: true,
+  storeReplicas: true,
   tunnels: true,
   connectTunnel: true,
   dns: true,

@@ -45,6 +45,7 @@ import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
+import type { StoreReplicas } from './monitoring/isolation.ts'
 import type { ProcessMemory } from './process-memory.ts'
 import type { SiteLogs } from './site-logs.ts'
 import type { StatementExchange } from './statement-exchange.ts'
@@ -142,6 +143,8 @@ export interface Service {
     share(group: ThreadGroup): void
   }
   readonly requestLog?: SharedPart
+  /** Returns the replicas of each store that this edge knows. */
+  readonly storeReplicas?: () => readonly StoreReplicas[]
   readonly tunnels?: {
     readonly find: FindTunnelledService
     /** Returns the hosts that `find` may know. */

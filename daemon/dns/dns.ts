@@ -9,6 +9,7 @@ import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { DnsHandlers } from '../../services/domains/zone-protocols.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
+import { type IsolationSources, watchIsolation } from '../../services/monitoring/io/watch-isolation.ts'
 import { QueryUsage } from '../../services/usage/query-usage.ts'
 import { createEdgeResponder, ttlsOf } from './edge-responder.ts'
 import { collectQueries } from './query-statistics.ts'
@@ -18,7 +19,7 @@ import { toMain, toThread } from './thread/messages.ts'
 import { answerPassedQueries } from './thread/passed-queries.ts'
 import { type DnsParts, publishedState } from './thread/published-state.ts'
 
-interface Parts extends DnsParts {
+interface Parts extends DnsParts, IsolationSources {
   readonly domains: Domains
   readonly domainZones: DomainZones
 }
@@ -42,10 +43,13 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
     domainZones,
     withQueryLog(respond, () => settings['dns.logPer1000'], log),
   )
-  const state = publishedState(settings, parts)
+  const isolation = watchIsolation(context, parts, () => thread.changed())
+  const state = publishedState(settings, parts, isolation)
   const hasStartPage = names.hasStartPage === true
   const isOnlyEdge = (): boolean => network.registered().length === 1
-  const thread = stack.use(new DnsThread({ settings, log, protection, state, hasStartPage, isOnlyEdge }))
+  const thread: DnsThread = stack.use(
+    new DnsThread({ settings, log, protection, state, hasStartPage, isOnlyEdge }),
+  )
   const { group } = thread
   context.addThreadMeters(shareMeter(group, meter))
   group.each(link => answerPassedQueries(link, handlers))

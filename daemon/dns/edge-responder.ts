@@ -30,6 +30,8 @@ export interface AnswerSources extends Pick<ResponderOptions, 'names' | 'onNoZon
   readonly network: Pick<Network, 'liveEdges' | 'readyEdges' | 'withdrawals'>
   readonly clients: EdgeChooser
   readonly named: NamedEdges
+  /** Called while the edges of a site are chosen for an answer. */
+  readonly onSite?: (label: string) => void
   readonly zones: () => readonly Zone[]
 }
 
@@ -76,7 +78,7 @@ export async function createEdgeResponder(
   return { respond, respondWith: others => createResponder({ ...common, suffixes: [], zones: others }) }
 }
 
-function edgesOf({ network, clients, named }: AnswerSources, apex: Name): EdgeSelection & Servers {
+function edgesOf({ network, clients, named, onSite }: AnswerSources, apex: Name): EdgeSelection & Servers {
   // An edge has one address object until the edges change, so that the responder finds its encoded records.
   const addresses = memoize(network.liveEdges, live => {
     const httpsPort = tlsPortOf(live)
@@ -95,6 +97,7 @@ function edgesOf({ network, clients, named }: AnswerSources, apex: Name): EdgeSe
   const nextRecords = new WeakMap<EdgeAddress, readonly RecordData[]>()
   return {
     near(site, client, countMax, hasIpv6, only) {
+      onSite?.(site)
       if (hasIpv6 && isIpv4Only()) return []
       const among = named.forAnswer(site, only, hasIpv6)
       // Verdicts have left one edge and a spare, which fails them too. Neither must be named alone for being nearer.

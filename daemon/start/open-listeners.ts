@@ -60,6 +60,9 @@ export async function openListeners(context: ServiceContext, parts: Needs): Prom
     domains,
     domainZones: naming.domainZones,
     zones,
+    content,
+    stores: services.storeReplicas!,
+    mayBeTestRestore: sites.host.mayBeTestRestore,
     isPrivateNetwork: Boolean(chain.builtIn),
   })
   await openHttp(context, await httpSources(context, parts, dns, gateway))

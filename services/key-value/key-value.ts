@@ -79,6 +79,7 @@ export async function openKeyValueService(
     acceptClient,
     checkedStores: stores.checked,
     homeOf: stores.homeOf,
+    storeReplicas: stores.replicas,
     keysOf: stores.keysOf,
     internalKeysOf: stores.internalKeysOf,
     routes: {

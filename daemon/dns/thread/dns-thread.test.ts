@@ -17,6 +17,7 @@ import { rcodes, types } from '../../../resolver/wire/codes.ts'
 import { rcodeOf } from '../../../resolver/wire/message.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
 import type { LiveEdge } from '../../../services/live-edges.ts'
+import { noIsolation } from '../../../services/monitoring/isolation.ts'
 import { standingsOf } from '../../../services/reputation/edge-scores.ts'
 import { createProtection } from '../responder-options.ts'
 import { DnsThread } from './dns-thread.ts'
@@ -34,6 +35,7 @@ const zones: Zone[] = []
 const current: Snapshot = {
   edges: { live, ready: live, members: live, registered: live, preferred: [], withdrawals: new Map() },
   distances: new Map(),
+  isolation: noIsolation,
   standings: standingsOf([], new Map(), () => 1),
   countries: new Map(),
   prices: new Map(),
@@ -113,6 +115,16 @@ test('only challenges, services, roots and claimed domains reach the main thread
     assert.equal(await isPassed(name), true, name)
   for (const name of ['site-7.inxt', 'db.site-1.inxt', 'none.inxt', 'unclaimed.test'])
     assert.equal(await isPassed(name), false, name)
+})
+
+test('the answer for a site without its data is overtaken by a later one, and still arrives', async () => {
+  snapshot = { ...current, isolation: { isAlone: false, sitesWithoutData: new Set(['site-2']) } }
+  thread.changed()
+  const answers: string[] = []
+  const ask = async (name: string) => answers.push(`${await rcodeFor(name)} ${name}`)
+  await Promise.all([ask('site-2.inxt'), ask('site-1.inxt').then(() => ask('site-3.inxt'))])
+  assert.deepEqual(answers, ['0 site-1.inxt', '0 site-3.inxt', '0 site-2.inxt'])
+  snapshot = current
 })
 
 test('an old snapshot denies no name', async () => {

@@ -1,6 +1,7 @@
 // The DNS thread of an edge. It owns the sockets of all transports, and answers from its replica.
 
 import { parentPort, workerData } from 'node:worker_threads'
+import { realClock } from '../../../base/io/clock.ts'
 import { closeInheritedSockets, inheritSockets } from '../../../base/io/inherited-sockets.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { openThreadLog } from '../../../base/io/threads/thread-log.ts'
@@ -10,6 +11,7 @@ import { withAccessLists } from '../../../services/discovery/access-lists.ts'
 import { createEdgeResponder } from '../edge-responder.ts'
 import { zoneCounterFrom } from '../responder-options.ts'
 import { openTransports } from '../transports.ts'
+import { LateAnswers } from './late-answers.ts'
 import { type ThreadData, toMain, toThread } from './messages.ts'
 import { withMainThread } from './passed-queries.ts'
 import { reportQueries } from './query-reports.ts'
@@ -35,9 +37,11 @@ link.handle(toThread.settings, given => {
 link.handle(toThread.listen, async sockets => {
   inheritSockets(sockets)
   try {
-    const own = await createEdgeResponder(context, { ...replica.sources, zoneCounter }, data.protection)
+    const late = new LateAnswers(() => replica.snapshot.isolation, realClock)
+    const sources = { ...replica.sources, zoneCounter, onSite: late.onSite }
+    const own = await createEdgeResponder(context, sources, data.protection)
     const guarded = withAccessLists(own.respond, () => replica.snapshot.services.closed)
-    const respond = withQueryLog(guarded, () => settings['dns.logPer1000'], log)
+    const respond = late.wrap(withQueryLog(guarded, () => settings['dns.logPer1000'], log))
     const handlers = withMainThread(link, { respond, catchUp: () => replica.catchUp(), meter })
     // The main thread has already ended a start that must fail for its certificate.
     await openTransports({ ...context, isProven: true }, handlers, (address, rttMs) =>

@@ -15,6 +15,7 @@ import type { Name } from '../../../resolver/wire/name.ts'
 import type { Site } from '../../../resolver/zone/registered-names.ts'
 import type { DnsScope } from '../../../services/discovery/discovery.ts'
 import type { LiveEdge } from '../../../services/live-edges.ts'
+import type { Isolation } from '../../../services/monitoring/isolation.ts'
 import type { KnownPolicy } from '../../../services/selection/edge-policies.ts'
 import type { Standings } from '../../../services/selection/named-edges.ts'
 import type { EdgePrices } from '../../../services/selection/policy-filter.ts'
@@ -36,6 +37,7 @@ export interface Snapshot {
     readonly withdrawals: ReadonlyMap<PeerId, Withdrawal | undefined>
   }
   readonly distances: ReadonlyMap<PeerId, { rttMs: number | undefined; coordinate: Coordinate | undefined }>
+  readonly isolation: Isolation
   readonly standings: Standings
   readonly countries: ReadonlyMap<string, string>
   readonly prices: ReturnType<EdgePrices>

@@ -55,7 +55,7 @@ export function answerPassedQueries(link: Link, { respond, transfer }: DnsHandle
 }
 
 interface ThreadAnswers {
-  readonly respond: Respond
+  readonly respond: RespondLater
   /** Returns a promise while `respond` would use outdated data. */
   readonly catchUp: () => Promise<void> | undefined
   readonly meter: Meter

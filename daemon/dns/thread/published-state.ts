@@ -7,6 +7,7 @@ import type { Names } from '../../../resolver/zone/registered-names.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
 import type { DiscoveryService } from '../../../services/discovery/discovery.ts'
 import type { Network } from '../../../services/live-network.ts'
+import type { Isolation } from '../../../services/monitoring/isolation.ts'
 import type { Admission } from '../../../services/selection/admitted-edges.ts'
 import type { EdgeSelector } from '../../../services/selection/select-edges.ts'
 import { siteOfName } from '../site-names.ts'
@@ -24,12 +25,16 @@ export interface DnsParts {
   readonly discovery: DiscoveryService['dns']
 }
 
-export function publishedState(settings: Settings, parts: DnsParts): PublishedState {
+export function publishedState(
+  settings: Settings,
+  parts: DnsParts,
+  isolation: () => Isolation,
+): PublishedState {
   const { network, admission, zones } = parts
   const { registry } = network.follower
   return {
     zones,
-    snapshot: snapshotOf(parts),
+    snapshot: snapshotOf(parts, isolation),
     *labels() {
       for (const { label } of registry.names()) yield label
     },
@@ -43,7 +48,7 @@ export function publishedState(settings: Settings, parts: DnsParts): PublishedSt
   }
 }
 
-function snapshotOf(parts: DnsParts): () => Snapshot {
+function snapshotOf(parts: DnsParts, isolation: () => Isolation): () => Snapshot {
   const { network, clients, admission, names, discovery, isPrivateNetwork } = parts
   const edges = memoize(network.liveEdges, live => ({
     live,
@@ -64,6 +69,7 @@ function snapshotOf(parts: DnsParts): () => Snapshot {
   return () => ({
     edges: edges(),
     distances: distances(),
+    isolation: isolation(),
     standings: admission.standings(),
     countries: admission.countries(),
     prices: admission.prices(),

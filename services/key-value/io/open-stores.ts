@@ -11,6 +11,7 @@ import type { Routes } from '../../../edge/dependencies.ts'
 import { type CallerCheck, type Permit, serve } from '../../../edge/serve-route.ts'
 import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../../host.ts'
+import type { StoreReplicas } from '../../monitoring/isolation.ts'
 import { recoveryText, storeApi } from '../api/recovery.ts'
 import { inParts, recordOf } from '../embedded/value-records.ts'
 import type { Homes } from '../home-route.ts'
@@ -30,7 +31,14 @@ import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
 import { StoreAccounts } from '../store-accounts.ts'
 import type { CheckedStores } from '../store-check.ts'
-import { describeSpace, internalKinds, isInternalSpace, labelOfSpace, spaceOf } from '../value-spaces.ts'
+import {
+  describeSpace,
+  internalKinds,
+  isFormerSpace,
+  isInternalSpace,
+  labelOfSpace,
+  spaceOf,
+} from '../value-spaces.ts'
 import { DatabaseEngines } from './database-engines.ts'
 import { openEngines } from './open-engines.ts'
 import { readOwnServers } from './own-servers.ts'
@@ -47,6 +55,7 @@ export interface Stores {
   /** Whether a key-value store has no keys, and would be created by a read. */
   readonly isUnused: (space: string) => Promise<boolean>
   readonly homeOf: (label: string) => string | undefined
+  readonly replicas: () => StoreReplicas[]
   readonly attach: ConnectionOptions['attach']
   /** Removes all traces of a store from this edge. */
   readonly erase: (space: string) => void
@@ -149,6 +158,12 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
       servers.has(label) || logs.isSalvaging()
         ? undefined
         : likelyLeaderOf(context, host.tenures.keyOf(label)),
+    replicas: () =>
+      logs.spaces().flatMap(space => {
+        const { pointer } = logs.of(space)
+        const isUsed = pointer?.index && !isFormerSpace(host.tenures, space) && !ownServerOf(space)
+        return isUsed ? { label: labelOfSpace(space), members: pointer.members } : []
+      }),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))
       if (server === undefined) await relay.attach(space, client, first)
