@@ -125,6 +125,52 @@ test('the next edge of a team orders and renews only if the first cannot reach t
   await assert.rejects(obtain(undefined), /rejected/)
 })
 
+test('an edge that cannot write leaves the order to the next one, and tries itself only as the last', async () => {
+  const host = 'shop.example.org'
+  const ordered = currentCertificate(
+    host,
+    await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now()),
+  )
+  for (const isPrivate of [false, true])
+    for (const handicap of ['the disk is full', undefined]) {
+      const events: string[] = []
+      let isNextUp = true
+      const manager = {
+        findExact: (_: string, waitMs: number) => void events.push(`waits ${waitMs}`),
+        failureOf: () => undefined,
+        awaitsDns: () => false,
+      }
+      const issuerOf = (peer: string): CertificateIssuer => {
+        const records = { get: async () => [], publish() {}, withdraw() {} }
+        const issuer = new CertificateIssuer({
+          context: { folder: 'unused', settings: { 'domains.roots': '' } },
+          network: { follower: {}, overlay: { peer, records } },
+          isPrivate,
+          handicap: () => (peer === 'full' ? handicap : undefined),
+          edgesOf: () => [{ peer: 'full' }, { peer: 'next' }],
+          namedFor: () => [{ peer: 'full' }],
+          async requestFrom() {
+            if (peer === 'next') return full.share(host, manager, 25_000)
+            if (!isNextUp) throw new Fault('net/unreachable', 'down')
+            return utf8(JSON.stringify(await next.obtain(host, undefined, assert.fail)))
+          },
+        } as never)
+        issuer.account.outageOf = async () => undefined
+        issuer.account.adoptPause = async () => {}
+        issuer.account.order = async () => {
+          events.push(`${peer} orders`)
+          return peer === 'next' ? ordered : Promise.reject(new Fault('store/full', 'no space left'))
+        }
+        return issuer
+      }
+      const [full, next] = [issuerOf('full'), issuerOf('next')]
+      assert.deepEqual(await full.obtain(host, undefined, assert.fail), ordered)
+      assert.deepEqual(events.splice(0), [...(handicap ? [] : ['full orders']), 'waits 0', 'next orders'])
+      isNextUp = false
+      await assert.rejects(full.obtain(host, undefined, assert.fail), { code: 'store/full' })
+    }
+})
+
 test('a blocked edge gets the renewal from the next one, but a rejection stands', async () => {
   const host = 'shop.example.org'
   const renewed = currentCertificate(

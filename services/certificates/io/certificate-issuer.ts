@@ -8,6 +8,7 @@
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { dayMs } from '../../../base/time-units.ts'
@@ -31,6 +32,8 @@ const orderersMax = 3
 const challengeTtlMs = 2 * orderMs
 /** The record contains this instead of a challenge once its publisher has the certificate. */
 const issuedMark = ''
+/** How long an edge that could not write an order lets the others go first. */
+const unwrittenMs = 600_000
 
 export interface IssuerOptions {
   readonly context: EdgeContext
@@ -46,6 +49,8 @@ export interface IssuerOptions {
   /** Whether `host` is about to show a site. */
   readonly isExpected?: (host: string) => boolean
   readonly isPrivate: boolean
+  /** Returns why this edge leaves orders to the others, such as a full disk. */
+  readonly handicap?: () => string | undefined
   readonly mayBeTestRestore: () => boolean
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
   readonly partners: PartnerOrders | undefined
@@ -72,6 +77,7 @@ export class CertificateIssuer {
   readonly #challenges = new Map<string, string>()
   /** Peers that DNS named when the first order for a host failed, and has named ever since. */
   readonly #namedAtFailure = new LRUCache<string, ReadonlySet<string>>({ max: 1000 })
+  #unwritten: { readonly reason: string; readonly endsAt: number } | undefined
 
   constructor(options: IssuerOptions) {
     this.#options = options
@@ -111,7 +117,9 @@ export class CertificateIssuer {
     const named = this.#namedPeers(host)
     const ranked = rendezvous(recordKey(host), [...edges.keys()], edges.size)
     ranked.sort((a, b) => Number(named.has(b)) - Number(named.has(a)))
-    for (const peer of isPrivate ? ranked : ranked.slice(0, orderersMax)) {
+    const orderers = isPrivate ? ranked : ranked.slice(0, orderersMax)
+    const isLast = (peer: string): boolean => peer === network.overlay.peer && this.#handicap() !== undefined
+    for (const peer of orderers.sort((a, b) => Number(isLast(a)) - Number(isLast(b)))) {
       try {
         if (peer === network.overlay.peer) return await this.#order(host, old, begin)
         const { certificate, isCutOff } = await this.#request(edges.get(peer)!, host)
@@ -124,8 +132,11 @@ export class CertificateIssuer {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
         // A rejection is valid for all edges of a team. Another operator's may be due to their server or account.
         if (isOfOther && isPrivate) await this.account.adoptPause(host, error)
+        const isUnwritten = !isOfOther && (isFault(error, 'store/full') || isFault(error, 'state/unwritten'))
+        if (isUnwritten) this.#unwritten = { reason: error.message, endsAt: realClock.now() + unwrittenMs }
         // A refused account concerns only this edge. So does a firewall that refuses in place of the authority.
         const isOutage =
+          isUnwritten ||
           isFault(error, 'net/unreachable') ||
           (!isOfOther && isFault(error) && (await this.account.outageOf(host)) !== undefined)
         // An edge that joined while the owner was down has no copy, and so refuses a mirrored host.
@@ -144,11 +155,11 @@ export class CertificateIssuer {
     manager: Pick<CertificateManager, 'findExact' | 'failureOf' | 'awaitsDns'>,
     waitMs: number,
   ): Promise<Uint8Array | undefined> {
-    let outage = await this.account.outageOf(host)
+    let outage = this.#handicap() ?? (await this.account.outageOf(host))
     // During an outage, this edge may itself be waiting for the one that asks.
     const found = await manager.findExact(host, outage === undefined ? waitMs : 0)
     if (found) return jsonMessage({ chain: found.chain, key: found.key, isCutOff: outage !== undefined })
-    outage ??= await this.account.outageOf(host)
+    outage ??= this.#handicap() ?? (await this.account.outageOf(host))
     if (outage !== undefined) throw new Fault('net/unreachable', outage)
     const reason = manager.failureOf(host)
     if (reason === undefined) return undefined
@@ -172,6 +183,11 @@ export class CertificateIssuer {
     const remaining = before.intersection(this.#namedPeers(host))
     this.#namedAtFailure.set(host, remaining)
     return remaining.size < before.size
+  }
+
+  #handicap(): string | undefined {
+    const { reason, endsAt = 0 } = this.#unwritten ?? {}
+    return this.#options.handicap?.() ?? (realClock.now() < endsAt ? reason : undefined)
   }
 
   #namedPeers(host: string): ReadonlySet<string> {

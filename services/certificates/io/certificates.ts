@@ -18,6 +18,7 @@ import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import type { CertificateManager } from '../../../edge/acme/certificate-manager.ts'
 import { faultOfLocalRoot } from '../../../edge/io/tls/check-local-root.ts'
 import type { Certificates } from '../../../edge/tls/certificate-source.ts'
+import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
 import type { Domains } from '../../domains/domains.ts'
 import type { Proposal, SwitchedHost } from '../../domains/switched-hosts.ts'
@@ -34,6 +35,7 @@ import type { SharingOptions } from '../certificate-sharing.ts'
 import type { ChallengeTable } from '../challenge-table.ts'
 import { createKeyAuthorization, labelBelow } from '../edge-authorization.ts'
 import { HostRules, type HostRulesOptions } from '../host-rules.ts'
+import { watchKeyHolders } from '../key-holders.ts'
 import { openDnsChallenges } from '../open-dns-challenges.ts'
 import { HostPreparation } from '../prepare-hosts.ts'
 import type { PartnerOrders } from './certificate-issuer.ts'
@@ -210,14 +212,16 @@ async function openAuthority(
   const { overlay } = network
   const edgesOf = (host: string): readonly LiveEdge[] =>
     rules.hasCertificate(host) ? network.liveEdges().filter(edge => rules.admits(host, edge)) : []
-  const isServed = (host: string): boolean => {
-    const self = rules.hasCertificate(host) ? network.self() : undefined
-    return self !== undefined && rules.admits(host, self)
+  const holderOf = watchKeyHolders(network, isPrivate, realClock.now)
+  const mayHold = (host: string, peer: PeerId): boolean => {
+    const edge = rules.hasCertificate(host) ? holderOf(peer) : undefined
+    return edge !== undefined && rules.admits(host, edge)
   }
+  const isServed = (host: string): boolean => mayHold(host, overlay.peer)
   const sharing: SharingOptions = {
     date: Date.now,
     meter,
-    mayHave: createKeyAuthorization(edgesOf, isPending),
+    mayHave: (host, peer) => !isPending(host) && mayHold(host, peer),
     awaitAdmission,
     async find(host) {
       await exposedKeys.beforeSharing(host)
@@ -232,7 +236,7 @@ async function openAuthority(
   const isExpected = (host: string): boolean => rules.isExpected(host)
   const dnsChallenges = openDnsChallenges(context, network, domains, {
     table: challenges,
-    mayOrder: sharing.mayHave,
+    mayOrder: createKeyAuthorization(edgesOf, isPending),
     isExpected,
   })
   const issuer = new CertificateIssuer({
@@ -243,6 +247,13 @@ async function openAuthority(
     edgesOf,
     namedFor,
     isPrivate,
+    handicap() {
+      if (network.self() === undefined) return 'DNS does not list the edge that was asked to order'
+      const isFull = (peer: PeerId): boolean => network.withdrawals.of(peer)?.hasFullDisk === true
+      // A disk counts as full before writes fail. If all do, one edge must still order for the rest.
+      if (!isFull(overlay.peer) || network.liveEdges().every(({ peer }) => isFull(peer))) return undefined
+      return `the disk of the edge ${settings['edge.address']} is full or cannot be written`
+    },
     mayBeTestRestore,
     dnsChallenges,
     isExpected,
@@ -263,11 +274,12 @@ async function openAuthority(
   const exposedKeys: ExposedKeys = await issuer.account.openExposedKeys(manager)
   // Requests of other edges may start orders, so they are accepted only now.
   const { sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
+  const adopt = (host: string, edge: LiveEdge) => manager.adopt(host, () => issuer.fetchFrom(edge, host))
   // On an open network, a key reaches only the edges that have visitors for it.
   offer = isPrivate
     ? openCertificateOffers(overlay, log, {
         edgesOf: host => (isPending(host) ? [] : edgesOf(host)),
-        accept: (host, edge) => manager.adopt(host, () => issuer.fetchFrom(edge, host)),
+        accept: adopt,
       })
     : undefined
   const caaNames = () => issuer.account.caaNames()
