@@ -159,7 +159,9 @@ async function startParts(
   watchDamage(context, problems)
 
   naming.domainZones.beginSync()
-  core.health.watchZones(() => naming.domainZones.syncStatus().isRunning)
+  core.health.watchZones(
+    () => naming.domainZones.syncStatus().isRunning || naming.certificates?.isCopying?.() === true,
+  )
   await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)

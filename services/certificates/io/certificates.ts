@@ -42,6 +42,7 @@ import type { PartnerOrders } from './certificate-issuer.ts'
 import type { ExposedKeys } from './exposed-keys.ts'
 import { localRootEnds } from './local-root-end.ts'
 import { openCertificateOffers } from './open-certificate-offers.ts'
+import { openFirstCertificates } from './open-first-certificates.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
@@ -67,6 +68,8 @@ export interface CertificateSources {
   readonly awaitAdmission: SharingOptions['awaitAdmission']
   /** Whether this edge is still fetching the records of a host's domain, or the version of its site. */
   readonly isZoneLoading: (host: string) => boolean
+  /** Whether this edge is still fetching its zones after a start. */
+  readonly lacksZones: () => boolean
 }
 
 /** Returns undefined if there is no authority. Faults: config/invalid, config/unreadable. */
@@ -180,6 +183,8 @@ export interface CertificatePart extends Certificates {
   readonly exposedKeys?: ExposedKeys
   /** Absent with a local authority, which issues nothing for domains. */
   readonly preparation?: HostPreparation
+  /** Whether this edge is new in a private network, and is still copying its certificates. */
+  readonly isCopying?: (() => boolean) | undefined
 }
 
 /** Longer than a handshake waits, and shorter than the response timeout. */
@@ -195,6 +200,7 @@ async function openAuthority(
     challenges,
     isPending,
     isZoneLoading,
+    lacksZones,
     awaitAdmission,
     isPrivate,
     mayBeTestRestore,
@@ -275,6 +281,8 @@ async function openAuthority(
   // Requests of other edges may start orders, so they are accepted only now.
   const { sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
   const adopt = (host: string, edge: LiveEdge) => manager.adopt(host, () => issuer.fetchFrom(edge, host))
+  const hostsFor = (peer: PeerId): string[] =>
+    manager.inUse().flatMap(({ host }) => (sharing.mayHave(host, peer) ? host : []))
   // On an open network, a key reaches only the edges that have visitors for it.
   offer = isPrivate
     ? openCertificateOffers(overlay, log, {
@@ -285,6 +293,9 @@ async function openAuthority(
   const caaNames = () => issuer.account.caaNames()
   return {
     exposedKeys,
+    isCopying: isPrivate
+      ? openFirstCertificates(context, network, { hostsFor, adopt, lacksZones })
+      : undefined,
     preparation: new HostPreparation({
       network,
       log,
