@@ -39,6 +39,16 @@ export function blockOutgoing(bed: Testbed, machine: number, port: number): Undo
   ])
 }
 
+/** Drops all packets between two machines. */
+export function breakRoute(bed: Testbed, a: number, b: number): Undo {
+  const drop = (at: number, from: number): Undo =>
+    addRules(bed, at, [`type filter hook input priority 0\nip saddr ${bed.address(from)} drop`])
+  const undos = [drop(a, b), drop(b, a)]
+  return () => {
+    for (const undo of undos) undo()
+  }
+}
+
 /** Puts nginx before the port, which answers 502 and speaks no TLS. */
 export function breakFront(bed: Testbed, machine: number, port: number, folder: string): Undo {
   return addFront(bed, machine, [port], folder, `server { listen ${frontPort(port)}; return 502; }`)

@@ -17,6 +17,7 @@ describe('one sick edge hurts nobody', { skip: testbedMissing() }, () => {
 
   for (const event of [
     'the leader of the store is cut off, and the next one is killed',
+    'the route between the leader of the store and another edge breaks',
     'partition, publication on the side of one',
     'one clock an hour ahead',
     'one disk full, also a restart on it',

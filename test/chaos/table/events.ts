@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { createRpc } from '../../../registry-contract/io/json-rpc.ts'
 import { publisherApi } from '../../../services/publish/api/publisher.ts'
+import { breakRoute } from '../../bed/link-faults.ts'
 import { until } from '../../harness/processes.ts'
 import { resolveAt } from '../../harness/visitor.ts'
 import { edgeMachines, spareMachine } from './lab.ts'
@@ -103,6 +104,34 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
     )
     await trial.untilRead([first], value)
     await lab.start(second)
+  },
+
+  async 'the route between the leader of the store and another edge breaks'(trial) {
+    const { lab } = trial
+    await trial.write(1)
+    const leader = await trial.leader()
+    const far = edgeMachines.find(machine => machine !== leader)!
+    const [a, b] = [leader, far].map(lab.bed.address).sort()
+    const mend = breakRoute(lab.bed, leader, far)
+    try {
+      await trial.untilRead(edgeMachines, await trial.write(far))
+      await trial.untilNamed(
+        far,
+        'route',
+        new RegExp(`the route between ${a} and ${b} is broken`),
+        'inxt_warning',
+      )
+      succeeds(await trial.publish())
+      await trial.untilStored(edgeMachines)
+      await trial.last(20)
+    } finally {
+      mend()
+    }
+    await until('the direct route is used again', deadlineMs, async () => {
+      const statuses = await Promise.all(edgeMachines.map(machine => lab.status(machine)))
+      return statuses.every(({ problems }) => !problems?.some(({ kind }) => kind === 'route')) || undefined
+    })
+    await trial.untilRead(edgeMachines, await trial.write(far))
   },
 
   'chain away for two minutes': trial => whileChainIsAway(trial, () => trial.last(120)),

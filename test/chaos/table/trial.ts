@@ -79,13 +79,18 @@ export class Trial {
   }
 
   /** Waits until the status, the log, the metrics and `inxt doctor` of an edge name a problem. */
-  async untilNamed(machine: number, kind: ProblemKind, cause: RegExp): Promise<void> {
+  async untilNamed(
+    machine: number,
+    kind: ProblemKind,
+    cause: RegExp,
+    metric = 'inxt_problem',
+  ): Promise<void> {
     await until(`edge ${machine} reports its ${kind}`, deadlineMs, async () =>
       (await this.lab.status(machine)).problems?.find(problem => problem.kind === kind),
     )
     assert.match(await this.lab.admin(machine, '/status'), cause)
     assert.match(await this.lab.log(machine), cause)
-    assert.ok((await this.lab.admin(machine, '/metrics')).includes(`inxt_problem{kind="${kind}"} 1`))
+    assert.ok((await this.lab.admin(machine, '/metrics')).includes(`${metric}{kind="${kind}"} 1`))
     assert.match((await this.lab.doctor(machine)).text, cause)
   }
 
