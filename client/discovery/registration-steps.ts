@@ -4,14 +4,16 @@ import { withoutFault } from '../../base/fault.ts'
 import { checkText, isHttp, parseCheck } from '../../base/health-checks/check-definition.ts'
 import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
 import { domainBelow } from '../../services/discovery/instance.ts'
+import { refusePrivateIfOpen } from '../../services/discovery/refuse-private.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
+import { addressesOf } from '../network/network-profile.ts'
 import { refuseEmpty } from '../operations/optional-lists.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { type NearestEdge, readServices, type ServicesQuery } from './edge-requests.ts'
 import { scriptPrefix } from './keep-registered.ts'
-import { refusePrivateIfOpen } from './refuse-private.ts'
 import { openRegistrar } from './registered-services.ts'
 import { type Registrar, readerQuery, type ServiceKind } from './registrar.ts'
 
@@ -54,7 +56,7 @@ export async function openFor(request: Omit<OfferRequest, 'port'>): Promise<Open
   const { network, allow } = request
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
-  if (allow !== undefined) await refusePrivateIfOpen(network)
+  if (allow !== undefined) refusePrivateIfOpen(isPrivateNetwork(await addressesOf(network)), network.edges)
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }
 

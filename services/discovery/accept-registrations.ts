@@ -6,7 +6,12 @@ import { Fault, unknownNameMeaning, unlessFault } from '../../base/fault.ts'
 import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { ServiceTable } from './instance-table.ts'
-import { type RegisteredInstance, registrationEntry, registrationPlace } from './read-registration.ts'
+import {
+  isPrivate,
+  type RegisteredInstance,
+  registrationEntry,
+  registrationPlace,
+} from './read-registration.ts'
 
 export interface AcceptanceOptions {
   readonly table: ServiceTable<RegisteredInstance>
@@ -15,6 +20,8 @@ export interface AcceptanceOptions {
   readonly mayRegister: (account: string, site: string) => boolean
   /** Whether an account is or was one of those that act for the site. */
   readonly hasEverActed?: (account: string, site: string) => boolean
+  /** Throws if the network cannot keep a service private. */
+  readonly checkPrivate?: () => void
   /** Passes a record on to other edges. */
   readonly send: (record: SignedRecord) => void
   /** Returns the system time in ms. */
@@ -22,7 +29,7 @@ export interface AcceptanceOptions {
 }
 
 export interface Acceptance {
-  /** Returns whether the record is new. Faults: service/refused, name/invalid, store/full. */
+  /** Returns whether the record is new. Faults: service/refused, input/invalid, name/invalid, store/full. */
   accept(record: SignedRecord, isForwarded: boolean): boolean
   /** Applies a record of the P-Grid, which other edges can read too. Returns whether it is new. */
   restore(record: SignedRecord): boolean
@@ -79,6 +86,8 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
   }
   return {
     accept(record, isForwarded) {
+      // Anybody can call a record forwarded. Restored ones stay until they expire, or their domain would open.
+      if (isPrivate(record)) options.checkPrivate?.()
       const isNew = apply(record, isForwarded)
       if (isNew) send(record)
       return isNew

@@ -14,8 +14,9 @@ import { owner, signedRegistration, stranger } from './testing-registrations.ts'
 import { beats, isPortAsAsked } from './tunnel-heartbeat.ts'
 
 /** Three edges that check two instances of a service, whose leases last five minutes. */
-async function setUp() {
+async function setUp({ isPrivate = false } = {}) {
   const network = new TestNetwork()
+  network.trustsEdges = isPrivate
   network.owners.set('mysite', owner.address)
   const edges = new Map<number, Discovery>()
   const grid: SignedRecord[] = []
@@ -164,8 +165,18 @@ test('services of two sites with the same name, address and port have a health o
   assert.deepEqual([namesAt(2), first.catalogue.available('other')], [['web0', 'web1'], []])
 })
 
+test('an edge of an open network refuses a private service, also one that claims to be forwarded', async () => {
+  const { first, namesAt, expiresAt } = await setUp()
+  const record = await signedRegistration({ name: 'nas', allow: ['10.0.0.0/8'] }, { expiresAt })
+  for (const isForwarded of [false, true])
+    assert.throws(() => first.acceptance.accept(record, isForwarded), /cannot keep services private/)
+  for (const number of [1, 2]) assert.deepEqual(namesAt(number), ['web0', 'web1'])
+  first.restore(record)
+  assert.equal(first.closedDomains().length, 1, 'a stored one keeps its domain closed')
+})
+
 test('the access list of a removed service, or of a former owner, closes no domain', async () => {
-  const { network, first, expiresAt } = await setUp()
+  const { network, first, expiresAt } = await setUp({ isPrivate: true })
   const register = async (name: string, allow: string): Promise<SignedRecord> => {
     const record = await signedRegistration({ name, allow: [allow] }, { expiresAt })
     first.acceptance.accept(record, false)
@@ -184,6 +195,7 @@ test('the access list of a removed service, or of a former owner, closes no doma
 
 test('a private registration reaches other edges without the gossip, outlasts a restart, and ends', async () => {
   const network = new TestNetwork()
+  network.trustsEdges = true
   network.owners.set('mysite', owner.address)
   const gossiped: SignedRecord[] = []
   const open = async (number: number) => {

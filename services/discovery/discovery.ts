@@ -41,6 +41,7 @@ import {
   registrationEntry,
   registrationPlace,
 } from './read-registration.ts'
+import { refusePrivateIfOpen } from './refuse-private.ts'
 import { readerType } from './removals.ts'
 import { parseSrpNames, SrpNames } from './srp-names.ts'
 import { withSrp } from './srp-registrar.ts'
@@ -191,6 +192,7 @@ export class Discovery {
       ...common,
       ownerOf: sites.ownerOf,
       hasEverActed: sites.hasEverActed,
+      checkPrivate: () => refusePrivateIfOpen(host.isPrivateNetwork, peers.registered()),
       send: exchange.send,
       date,
     })

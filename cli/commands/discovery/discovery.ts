@@ -6,19 +6,21 @@ import { Fault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { openMachineKey } from '../../../client/discovery/machine-key.ts'
 import { admitKey } from '../../../client/discovery/owner-permission.ts'
-import { refusePrivateIfOpen } from '../../../client/discovery/refuse-private.ts'
 import { networkOf } from '../../../client/discovery/registration-steps.ts'
 import { serviceFolder } from '../../../client/discovery/settings-folder.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import type { Network } from '../../../client/network/network-profile.ts'
+import { addressesOf } from '../../../client/network/network-profile.ts'
 import { readIdentity } from '../../../overlay/io/identity.ts'
 import { domainPrefix } from '../../../overlay/records/dns-sd-registration.ts'
+import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { domainBelow, siteOf } from '../../../services/discovery/instance.ts'
 import {
   type ProxyDomain,
   proxyFileName,
   readProxyDomains,
 } from '../../../services/discovery/io/discovery-proxy.ts'
+import { refusePrivateIfOpen } from '../../../services/discovery/refuse-private.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'
 import { type PublishingOptions, sessionOptions } from '../publish/publication-options.ts'
 
@@ -75,7 +77,7 @@ export async function discoveryEnable(typed: string, options: DiscoveryOptions):
   const terminal = options.json ? quiet : createTerminal()
   const session = sessionOptions(options, network, terminal)
   const allow = options.allow.includes('all') ? [] : options.allow.map(networkOf)
-  if (allow.length > 0) await refusePrivateIfOpen(network)
+  if (allow.length > 0) refusePrivateIfOpen(isPrivateNetwork(await addressesOf(network)), network.edges)
   const admission = await admitKey(siteOf(domain), proxy.key, session)
   await change(proxy, domains => [
     ...domains.filter(other => other.domain !== domain),
