@@ -7,16 +7,15 @@ import { isInForce } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { withRuleEdges } from './rule-edges.ts'
 
-/** Returns their sites. Fault input/declined. Edges close them also if the application cannot be read here. */
+/** Fault input/declined. Edges close them also if the application cannot be read here. */
 export async function confirmClosedIngresses(
   request: SiteRequest,
   name: string,
   rule: SiteRule,
-): Promise<string[]> {
-  if (!protectsWholeSite(rule)) return []
+): Promise<void> {
+  if (!protectsWholeSite(rule)) return
   const { readBefore } = await import('../hosting/read-application.ts')
   const application = await readBefore(request.network, name, request.openWallet).catch(withoutFault)
-  const closed: string[] = []
   for (const ingress of application?.furtherEntrances ?? []) {
     const site = `${name}-${ingress.name}`
     if (application!.callers?.includes(site)) continue
@@ -26,19 +25,5 @@ export async function confirmClosedIngresses(
     const hint = `Add such a rule to ${site}. To keep it open, list it in x-inxt.callers and deploy.`
     if (!(await request.ask?.({ kind: 'consent', details: [what, hint], text: `Close ${site}?` })))
       throw new Fault('input/declined', `${what} Nothing was changed.`, { hint })
-    closed.push(site)
-  }
-  return closed
-}
-
-/** Edges refuse only the requests that they would forward, so the cache of a closed ingress would go on answering. */
-export async function purgeClosedIngresses(request: SiteRequest, sites: readonly string[]): Promise<void> {
-  for (const site of sites) {
-    const { purgeSite } = await import('../proxy/purge-site.ts')
-    const purged = await purgeSite({ ...request, site, all: true }).catch(withoutFault)
-    if (purged?.unconfirmed.length !== 0)
-      request.onWarning?.(
-        `Edges may still serve cached responses of ${site}. Run \`inxt purge ${site} --all\`.`,
-      )
   }
 }

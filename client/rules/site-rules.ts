@@ -11,7 +11,7 @@ import { isInForce, isPass, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import type { TrustChoice } from '../trust/choose-edges.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
-import { confirmClosedIngresses, purgeClosedIngresses } from './further-ingresses.ts'
+import { confirmClosedIngresses } from './further-ingresses.ts'
 import {
   confirmWeakening,
   findLivePublicFiles,
@@ -158,7 +158,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       await (await import('../trust/require-trust.ts')).requireTrust(chain, request, name)
     const site = { chain, edges: request.network.edges, name, contenthash: edges.rights.record.contenthash }
     if (same === undefined) await requireNothingPublic(site, rule)
-    const closed = same === undefined ? await confirmClosedIngresses(request, name, rule) : []
+    if (same === undefined) await confirmClosedIngresses(request, name, rule)
     if (rule.action === 'auth' && !request.skipTrial) {
       const page = pageOfRule(rule, host)
       const answers = await edges.testSignIn({ url: rule.url, ...page })
@@ -195,7 +195,6 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       same !== undefined || request.skipTrial || !canBreakPages(rule)
         ? await change()
         : await addIfWorking(await edges.smokeTarget(), { rule, change, undo, redo, undoCommand, onWarning })
-    await purgeClosedIngresses(request, closed)
     if (onWarning !== undefined) {
       const live = request.network.edges.filter(({ address }) => confirmed.includes(address))
       const { contenthash } = edges.rights.record

@@ -102,6 +102,8 @@ export interface Origin {
   readonly name: string
   /** Rejects only with the reason of `signal`. */
   request(request: OriginRequest): Promise<OriginAnswer | OriginFailure>
+  /** Whether the site has lost its access, and with it the right to the stored responses. */
+  readonly isClosed?: ((asker: { readonly signal: AbortSignal }) => boolean | Promise<boolean>) | undefined
 }
 
 /**

@@ -88,6 +88,7 @@ export function openServer(
   }
   return {
     name: origin.name,
+    isClosed: origin.isClosed,
     request(request) {
       const why = sources.refuses(url)
       if (why !== undefined) return Promise.resolve(refusal(why))

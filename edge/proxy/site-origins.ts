@@ -6,7 +6,6 @@
 // They are put together once for each origin and its settings, and last over the versions of the site.
 
 import { LRUCache } from 'lru-cache'
-import type { Notes } from '../../base/io/threads/notes.ts'
 import { joinSteps } from '../../base/pipeline.ts'
 import { type ForwardOptions, forwardToOrigin } from '../pipeline/forward-to-origin.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
@@ -15,6 +14,7 @@ import type { Answer } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
 import { applicationIn, tunnelIn } from '../sites/redirects.ts'
 import { overrideLifetime } from './apply-cache-rule.ts'
+import { bypassCacheIfClosed } from './closed-origin.ts'
 import { type BufferingOptions, withBuffering } from './origin-buffering.ts'
 import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
@@ -90,7 +90,11 @@ export class SiteOrigins {
       connectionsMax < requestsPerSiteMax
         ? bothSlots(this.#slots, connectionSlots({ ...shared, after }, connectionsMax))
         : this.#slots
-    const limited = withSlots(this.#open(url, settings, shared.health), acquire, {
+    const opened = this.#open(url, settings)
+    const { health } = shared
+    const any =
+      opened.length === 1 ? opened[0]! : new OriginFailover(opened, settings!, { ...this.#options, health })
+    const limited = withSlots(any, acquire, {
       ...shared,
       now,
       after,
@@ -116,7 +120,8 @@ export class SiteOrigins {
     // A back-off would fail the requests that should wait.
     const backoffMs = waitMs > 0 ? 0 : this.#options.backoffMs
     const options = { ...this.#options, ...shared, origin, passesHost, isUnhealthy, backoffMs }
-    const steps = [proxyCache(options)]
+    const steps = opened.flatMap(({ isClosed }) => (isClosed ? [bypassCacheIfClosed(isClosed)] : []))
+    steps.push(proxyCache(options))
     const shield = settings?.shield
     if (shield && otherEdges) {
       const find = async (use: ShieldUse) =>
@@ -127,13 +132,8 @@ export class SiteOrigins {
     return joinSteps<RequestContext, Answer>(steps, forwardToOrigin(options))
   }
 
-  #open(url: string, settings: OriginSettings | undefined, health: Notes): Origin {
-    if (settings === undefined) return this.#options.open(url, this.#label)
-    const servers = [url, ...settings.fallbacks].map(one =>
-      openServer(one, settings, this.#label, this.#options),
-    )
-    return servers.length === 1
-      ? servers[0]!
-      : new OriginFailover(servers, settings, { ...this.#options, health })
+  #open(url: string, settings: OriginSettings | undefined): Origin[] {
+    if (settings === undefined) return [this.#options.open(url, this.#label)]
+    return [url, ...settings.fallbacks].map(one => openServer(one, settings, this.#label, this.#options))
   }
 }

@@ -26,10 +26,17 @@ export interface AppRoute {
   readonly refusal?: string
 }
 
-export type FindRoute = (
+type AskAbout<Answer> = (
   rule: Pick<ApplicationRule, 'site' | 'target'>,
   asker: { readonly signal: AbortSignal },
-) => AppRoute | Promise<AppRoute>
+) => Answer | Promise<Answer>
+
+export interface AppRoutes {
+  /** Waits for other machines only if none is known to run the application. */
+  readonly findRoute: AskAbout<AppRoute>
+  /** Whether `findRoute` would refuse. Waits for no machine, so cached responses stay quick while all are down. */
+  readonly isRefused: AskAbout<boolean>
+}
 
 export interface RouteSources {
   readonly peers: Pick<Peers, 'self' | 'rttMs'>
@@ -40,20 +47,26 @@ export interface RouteSources {
   readonly socketOf: (name: string) => string | undefined
 }
 
-/** The result waits for other machines only if none is known to run the application. */
-export function createAppRoutes(sources: RouteSources): FindRoute {
+export function createAppRoutes(sources: RouteSources): AppRoutes {
   const { find, checkCaller, states } = sources
-  return async (rule, asker) => {
+  /** Returns the application, or the refusal. */
+  const admit: AskAbout<Application | string> = async (rule, asker) => {
     const { name } = splitTarget(rule.target)
     const { application } = (await find(name, asker).catch(withoutFault)) ?? {}
-    if (application === undefined) return { machines: [], refusal: `there is no application ${name}` }
-    const refusal = await checkCaller(rule, application, asker)
-    if (refusal !== undefined) return { machines: [], refusal }
-    const refreshed = states.refresh(name, application.machines)
-    const machines = machinesOf(sources, rule.target, application)
-    if (machines.some(({ state }) => state === 'running')) return { machines }
-    await refreshed
-    return { machines: machinesOf(sources, rule.target, application) }
+    if (application === undefined) return `there is no application ${name}`
+    return (await checkCaller(rule, application, asker)) ?? application
+  }
+  return {
+    isRefused: async (rule, asker) => typeof (await admit(rule, asker)) === 'string',
+    async findRoute(rule, asker) {
+      const application = await admit(rule, asker)
+      if (typeof application === 'string') return { machines: [], refusal: application }
+      const refreshed = states.refresh(splitTarget(rule.target).name, application.machines)
+      const machines = machinesOf(sources, rule.target, application)
+      if (machines.some(({ state }) => state === 'running')) return { machines }
+      await refreshed
+      return { machines: machinesOf(sources, rule.target, application) }
+    },
   }
 }
 

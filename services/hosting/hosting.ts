@@ -146,7 +146,7 @@ function originsOf(
   peers.onChange(() => revokeLeases(leases))
   const options: AppOriginOptions = {
     settings,
-    findRoute: createAppRoutes(sources),
+    ...createAppRoutes(sources),
     connect: (peer, target) => connectToApplication(host, peer, target, settings['origin.connectMs']),
     onDown: sources.states.failed,
     onRequests(site, machine, amount) {

@@ -53,7 +53,7 @@ async function inWorker(t: TestContext, rule: ApplicationRule, sources: Sources)
   group.add(main)
   shareApplications(group, leases, {
     ...sources,
-    findRoute: createAppRoutes(sources),
+    ...createAppRoutes(sources),
     onDown: sources.states.failed,
   })
   let report = (): void => {}
@@ -159,6 +159,22 @@ test('a further ingress has its own socket, and a refused caller does not reach 
   assert.equal(await ask('admin.myapp', 'own'), 'admin')
   assert.equal(await ask('myapp', 'own'), 'myapp/a?b')
   assert.equal(await ask('admin.myapp', 'stranger'), 'refused')
+})
+
+test('a worker learns that an ingress is closed without waiting for its machines', async t => {
+  let refusal: string | undefined
+  const refresh = () => assert.fail('no machine is asked')
+  const sources = {
+    ...onThisMachine,
+    checkCaller: async () => refusal,
+    states: { ...onThisMachine.states, refresh },
+  }
+  const origin = await inWorker(t, ruleFor('admin.myapp', 'myapp-admin'), sources)
+  assert.equal(await origin.isClosed!(request), false)
+  refusal = 'less protected'
+  revokeLeases(leases)
+  assert.equal(await origin.isClosed!(request), true)
+  assert.equal((await inWorker(t, ruleFor('myapp', 'myapp'), sources)).isClosed, undefined)
 })
 
 test('a worker holds responses itself, and passes on none whose copy has failed', async t => {

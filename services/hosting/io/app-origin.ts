@@ -9,13 +9,12 @@ import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import { cancellationOf } from '../../../edge/semantics/cancellation.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
 import type { ApplicationRule } from '../../host.ts'
-import type { AppMachine, FindRoute } from '../app-routes.ts'
+import type { AppMachine, AppRoutes } from '../app-routes.ts'
 import { splitTarget } from '../ingress-socket.ts'
 import type { InstanceState } from '../placement.ts'
 
-export interface AppOriginOptions {
+export interface AppOriginOptions extends AppRoutes {
   readonly settings: Settings
-  readonly findRoute: FindRoute
   /** Opens an encrypted connection to the application on another machine. */
   readonly connect: (peer: string, target: string) => Promise<Duplex>
   /** Replaces a connection to a socket at which responses wait, which the main thread would relay. */
@@ -85,6 +84,8 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
   let held = 0
   return {
     name: `app:${rule.target}`,
+    // An application's own site is never refused as a caller.
+    isClosed: rule.site === name ? undefined : asker => options.isRefused(rule, asker),
     async request(request) {
       const endsAt = performance.now() + holdMs
       for (let tries = 0; cancellationOf(request).reason === undefined; tries++) {

@@ -9,7 +9,7 @@ import {
   LeasedAnswers,
   revokeLeases,
 } from '../../../base/io/threads/leased-answers.ts'
-import { topic } from '../../../base/io/threads/link.ts'
+import { type Topic, topic } from '../../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import type { OpenApplication, WorkerHost } from '../../host.ts'
@@ -20,6 +20,7 @@ import { connectHeldInThread, shareBarriers } from './worker-holding.ts'
 
 const epochTopic = topic<undefined, Epoch>('applications.epoch')
 const routeTopic = topic<{ site: string; target: string }, Leased<AppRoute>>('applications.route')
+const refusedTopic = topic<{ site: string; target: string }, Leased<boolean>>('applications.refused')
 const downTopic = topic<[name: string, machine: string]>('applications.down')
 const requestsTopic = topic<[name: string, machine: string, count: number]>('applications.requests')
 const connectTopic = streamTopic<[peer: string, target: string]>('applications.connect')
@@ -42,6 +43,10 @@ export function shareApplications(group: ThreadGroup, epoch: Epoch, options: App
     const validMs = machines.some(({ state }) => state === 'running') ? leaseMs : 0
     return { value: { ...route, machines }, validMs }
   })
+  group.handle(refusedTopic, async (rule, call) => ({
+    value: await options.isRefused(rule, call),
+    validMs: leaseMs,
+  }))
   group.handle(downTopic, failure => options.onDown(...failure))
   group.handle(requestsTopic, sum => options.onRequests(...sum))
   group.each(shareBarriers)
@@ -53,16 +58,18 @@ export async function openWorkerApplications(
 ): Promise<OpenApplication> {
   const { link, settings, threadCount } = host
   const epoch = await link.call(epochTopic, undefined)
-  const routes = new LeasedAnswers({
-    epoch,
-    renewMs,
-    entriesMax: routesMax,
-    now: realClock.now,
-    ask(key, signal) {
-      const [site, target] = key.split(' ') as [string, string]
-      return link.call(routeTopic, { site, target }, { signal })
-    },
-  })
+  const lease = <Value>(about: Topic<{ site: string; target: string }, Leased<Value>>) =>
+    new LeasedAnswers({
+      epoch,
+      renewMs,
+      entriesMax: routesMax,
+      now: realClock.now,
+      ask(key, signal) {
+        const [site, target] = key.split(' ') as [string, string]
+        return link.call(about, { site, target }, { signal })
+      },
+    })
+  const [routes, refusals] = [lease(routeTopic), lease(refusedTopic)]
   const sums = new Map<string, Map<string, number>>()
   host.onReport(() => {
     for (const [name, byMachine] of sums)
@@ -73,6 +80,7 @@ export async function openWorkerApplications(
     settings,
     threadCount,
     findRoute: ({ site, target }, asker) => routes.get(`${site} ${target}`, asker),
+    isRefused: ({ site, target }, asker) => refusals.get(`${site} ${target}`, asker),
     connect: (...to) => openStream(link, connectTopic, to),
     connectHeld: socket => connectHeldInThread(link, socket),
     onRequests(name, machine, count) {
