@@ -129,7 +129,7 @@ test('a request for a whole folder must pass the rules of the paths below it', a
   const { expect } = await start(t, [{ ...password, when }])
   const blocked = await start(t, [{ action: 'block', when }])
   for (const method of ['DELETE', 'PROPFIND', 'LOCK', 'REPORT', 'SEARCH', 'COPY', 'MOVE'])
-    for (const path of ['/', '/dav', '/DAV/ann/', '//dav/%61nn']) {
+    for (const path of ['/', '/dav', '/DAV/ann/', '//dav/%61nn', '/dav/ann/photos']) {
       const headers = { destination: '/copy' }
       await expect([path, 401, { method, headers }], ['/other', 200, { method, headers }])
       await expect([path, 200, { method, headers: { ...headers, ...login.headers } }])
@@ -138,11 +138,14 @@ test('a request for a whole folder must pass the rules of the paths below it', a
   const list = (depth: string, more = {}) => ({ method: 'PROPFIND', headers: { depth, ...more } })
   await expect(
     ['/dav/ann', 200, list('0')],
-    ['/dav/ann', 200, list('1')],
+    ['/dav/ann', 401, list('1')],
+    ['/dav/ann/photos', 401, list('1')],
+    ['/other', 200, list('1')],
+    ['/dav/ann/photos', 200, { method: 'PUT' }],
     ['/dav/ann/private', 401, list('1')],
     ['/dav/ann/photos', 401, list('infinity')],
     ['/dav/ann', 401, list('1, infinity')],
-    ['/dav/ann', 401, list('1', { connection: 'Depth' })],
+    ['/dav/ann', 401, list('0', { connection: 'Depth' })],
     ['/dav', 401, { method: 'DELETE', headers: { depth: '0' } }],
   )
 })
@@ -151,11 +154,13 @@ test('rules for other paths leave the DELETE of a REST API alone', async t => {
   const method = 'DELETE'
   const { expect } = await start(t, [
     { action: 'block', when: { paths: ['/*.sql', '/*/.git', '/api/admin'] } },
-    { ...password, when: { paths: ['/v2/*', '/a/b/c'] }, unless: { paths: ['/v2/session'] } },
+    { ...password, when: { paths: ['/v2/*', '/a/b/c'] }, unless: { paths: ['/v2/session/*', '/v2/files'] } },
+    { ...password, when: { paths: ['/files/*.key'] } },
     { action: 'limit', count: 1, periodS: 60, when: { paths: ['/api/users/:id/mail'] } },
   ])
   for (const path of ['/api/users/5', '/api/users/5', '/api/users/', '/v2/session'])
-    await expect([path, 200, { method }])
+    await expect([path, 200, { method }], [path, 200, { method: 'PUT' }])
+  await expect(['/v2/files', 401, { method }], ['/v2/files', 200, { method: 'PUT' }], ['/', 403, { method }])
   await expect(['/api', 403, { method }], ['/api', 200, { method: 'POST' }])
 })
 
@@ -164,13 +169,15 @@ test('an allow rule admits a request for a folder only with its content', async 
     password,
     {
       action: 'allow',
-      when: { paths: ['/', '/session', '/dav/*'] },
-      unless: { paths: ['/dav/a/private/*'] },
+      when: { paths: ['/', '/files', '/files/:name', '/session/*', '/dav/*'] },
+      unless: { paths: ['/dav/a/private/*', '/dav/c/*.key'] },
     },
   ])
   for (const method of ['DELETE', 'PROPFIND', 'REPORT'])
     await expect(['/', 401, { method }], ['/dav/a', 401, { method }], ['/dav/b', 200, { method }])
-  await expect(['/session', 200, { method: 'DELETE' }], ['/session', 401, { method: 'PROPFIND' }])
+  for (const path of ['/files', '/files/a', '/dav/c/sub'])
+    await expect([path, 401, { method: 'DELETE' }], [path, 401, { method: 'PROPFIND' }], [path, 200])
+  await expect(['/session', 200, { method: 'DELETE' }])
 })
 
 test('a rule that keeps visitors out covers everything below its path', async t => {

@@ -21,7 +21,7 @@ export class Visit {
   readonly file: Segments | undefined
   /** COPY and MOVE read, write and delete whole folders at two URLs. */
   readonly isTransfer: boolean
-  /** Whether the request may reach everything below its path. */
+  /** Whether the request may reach or list what is below its path. */
   readonly isRecursive: boolean
   #readings: readonly Segments[] | undefined
   #agent: string | undefined
@@ -55,9 +55,7 @@ export class Visit {
 /** RFC 4918 §9.1, §9.6.1, §9.10.3; RFC 3253 §3.6; RFC 5323. Origins never get a field that Connection names. */
 function isRecursive({ method, fields }: IngressRequest): boolean {
   if (!/^PROPFIND$/i.test(method)) return /^(DELETE|LOCK|REPORT|SEARCH)$/i.test(method)
-  return (
-    !/^[01]$/.test(fieldValue(fields, 'depth') ?? '') || /depth/i.test(fieldValue(fields, 'connection') ?? '')
-  )
+  return fieldValue(fields, 'depth') !== '0' || /depth/i.test(fieldValue(fields, 'connection') ?? '')
 }
 
 const lowerCase = (text: string): string => text.toLowerCase()
@@ -128,14 +126,10 @@ export class RuleMatcher {
     if (paths === undefined) return true
     if (visit.file !== undefined) return paths.coversFile(visit.readings)
     const { readings, isRecursive, isTransfer } = visit
+    const isDeletion = isRecursive && /^DELETE$/i.test(visit.request.method)
     if (this.effect.action === 'allow')
-      return (
-        !isTransfer &&
-        paths.coversAll(readings) &&
-        (!isRecursive || paths.coversTree(readings, visit.request.method === 'DELETE'))
-      )
-    if (isRecursive && !isTransfer && this.keepsOut)
-      return paths.coversWithin(readings, !/^PROPFIND$/i.test(visit.request.method))
+      return !isTransfer && (isRecursive ? paths.coversTree(readings, isDeletion) : paths.coversAll(readings))
+    if (isRecursive && !isTransfer && this.keepsOut) return paths.coversWithin(readings, isDeletion)
     if (!isTransfer || this.effect.action === 'redirect') return paths.coversAny(readings)
     // A destination that is unknown may be any.
     const destination = readingsOf(destinationOf(visit.context)?.segments ?? [])

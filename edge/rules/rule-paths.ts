@@ -35,26 +35,19 @@ export class RulePaths {
     return names.some(this.#isNamed) && !names.some(this.#isExcepted)
   }
 
-  /** Whether an allow rule also admits what is below a path. With `mayBeLeaf`, naming the path itself is enough. */
-  coversTree(readings: readonly Segments[], mayBeLeaf: boolean): boolean {
-    if (readings.some(reading => this.#exceptions.some(pattern => isAbove(pattern, reading)))) return false
-    return mayBeLeaf || this.coversAll(readings.map(reading => [...reading, 'x']))
+  /** Whether an allow rule admits a path and everything below it. */
+  coversTree(readings: readonly Segments[], isDeletion: boolean): boolean {
+    return readings.every(
+      reading => hasTree(this.#patterns, reading) && !reachesInto(this.#exceptions, reading, isDeletion),
+    )
   }
 
-  /**
-   * Whether the rule covers a path, or could cover anything below it. With `mayBeLeaf`, only the folders that a pattern
-   * names count as parents. Otherwise `/*.sql` would cover every DELETE of a REST API.
-   */
-  coversWithin(readings: readonly Segments[], mayBeLeaf = false): boolean {
-    const isBelow = (pattern: Pattern): boolean =>
-      readings.some(reading => {
-        const depth = pattern.before.length
-        if (reading.length < depth) return isAbove(pattern, reading)
-        if (mayBeLeaf && reading.length > depth) return false
-        const sample = [...reading, ...samplePath(pattern).slice(depth)]
-        return this.#isNamed(sample) && !this.#isExcepted(sample)
-      })
-    return this.coversAny(readings) || this.#patterns.some(isBelow)
+  /** Whether the rule covers a path, or could cover anything below it. */
+  coversWithin(readings: readonly Segments[], isDeletion = false): boolean {
+    return (
+      readings.some(reading => this.#isNamed(reading) || reachesInto(this.#patterns, reading, isDeletion)) &&
+      !readings.every(reading => hasTree(this.#exceptions, reading))
+    )
   }
 
   /** Returns a text for each pattern that all its paths contain. It is empty for a pattern such as `/*`. */
@@ -80,9 +73,22 @@ export class RulePaths {
 const isIn = (patterns: readonly Pattern[], segments: Segments): boolean =>
   patterns.some(pattern => matchPattern(pattern, segments) !== undefined)
 
-const isAbove = (pattern: Pattern, folder: Segments): boolean =>
-  folder.length <= pattern.before.length &&
-  isIn([pattern], [...folder, ...samplePath(pattern).slice(folder.length)])
+/** Whether a pattern such as `/files/*` matches the folder and everything below it. */
+const hasTree = (patterns: readonly Pattern[], folder: Segments): boolean =>
+  patterns.some(one => one.star?.suffix === '' && one.after.length === 0 && isIn([one], folder))
+
+/**
+ * Whether a pattern matches the folder, or could match anything below it. For a deletion, a pattern that names no
+ * folder reaches only into the root. Otherwise `/*.sql` would cover every DELETE of a REST API.
+ */
+function reachesInto(patterns: readonly Pattern[], folder: Segments, isDeletion: boolean): boolean {
+  return patterns.some(pattern => {
+    if (isIn([pattern], folder)) return true
+    if (isDeletion && pattern.before.length === 0 && folder.length > 0) return false
+    const rest = samplePath(pattern).slice(Math.min(folder.length, pattern.before.length))
+    return isIn([pattern], [...folder, ...rest])
+  })
+}
 
 /** Whether the pattern matches a folder above the path. Tries only one folder, so that the time stays linear. */
 function isBelowMatch(pattern: Pattern, segments: Segments): boolean {
