@@ -72,6 +72,20 @@ describe('the version that an edge serves', () => {
     assert.deepEqual(edge.versions.unreachableSites(), [])
   })
 
+  test('a visitor waits only briefly for a version that is known to be unreachable', async () => {
+    const edge = new Edge()
+    const [never, bytes] = [new Promise<Uint8Array>(() => {}), Uint8Array.of(1)]
+    edge.providers = 'hang'
+    edge.change('v2', 2)
+    assert.equal(edge.versions.limitWait('v2', never), never)
+    await edge.pass(decisionMs)
+    assert.equal(await edge.versions.limitWait('v2', Promise.resolve(bytes)), bytes)
+    const refused = assert.rejects(edge.versions.limitWait('v2', never), { code: 'content/missing' })
+    void edge.pass(decisionMs)
+    edge.providers = 'fail'
+    await refused
+  })
+
   test('requests wait through a failed attempt, and the edge stays in DNS', async () => {
     const edge = new Edge()
     edge.change('v2', 2)

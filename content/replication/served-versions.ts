@@ -6,7 +6,8 @@
 
 import { backoffDelayMs } from '../../base/backoff.ts'
 import { boundedCache } from '../../base/cache-bound.ts'
-import { isFault } from '../../base/fault.ts'
+import { within } from '../../base/concurrency/within.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 
 export interface Version {
@@ -88,6 +89,14 @@ export class ServedVersions {
 
   isUnreachable(root: string): boolean {
     return this.#unreachable.has(root) && !this.#options.isStored(root)
+  }
+
+  /** Spares a visitor the full timeout of a fetch that has just failed. Fault content/missing. */
+  limitWait(root: string, block: Promise<Uint8Array>): Promise<Uint8Array> {
+    if (!this.isUnreachable(root)) return block
+    return within(this.#options.clock, decisionMs, block).then(
+      bytes => bytes ?? Promise.reject(new Fault('content/missing', `no provider delivers ${root}`)),
+    )
   }
 
   /** Reports that no provider delivered a block of `root`. The block is requested until one does. */

@@ -107,7 +107,14 @@ export async function openContent(
   const suppliers = createReverseConnections()
   const unguarded = openBlocks(context, network, reputation, { store, gateway, suppliers, denied })
   const guarded = guardBlocks(unguarded, denied, cid => enforcer.erase(cid))
-  const blocks = reportFailures(guarded, (error, root, cid) => {
+  const get: Blocks['get'] = (cid, context) => {
+    const block = guarded.get(cid, context)
+    // Only before a response has begun: one lost block must not cut the slow download of another.
+    const isOnPath =
+      context?.root !== undefined && (context.position !== undefined || cid.equals(context.root))
+    return isOnPath ? versions.limitWait(formatCid(context.root), block) : block
+  }
+  const blocks = reportFailures({ ...guarded, get }, (error, root, cid) => {
     if (isFault(error, 'content/missing')) versions.blockMissing(root, cid)
     else if (isFault(error, 'content/denied') && !denied.hasRoot(root)) denied.markPartial(root)
   })
