@@ -22,7 +22,7 @@ const folders = [
 ] as const
 
 for (const [edge, format, note, check, storeGib] of folders)
-  test(`on a small disk, ${edge} keeps its defaults, also after its mark is damaged`, async t => {
+  test(`on a small disk, ${edge} keeps its defaults, also with damaged files`, async t => {
     t.mock.method(fs.promises, 'statfs', async () => ({ blocks: diskBytes / 4096, bsize: 4096 }))
     syncBuiltinESMExports()
     t.after(() => {
@@ -41,6 +41,8 @@ for (const [edge, format, note, check, storeGib] of folders)
     }
     assert.deepEqual(await start(), [check, storeGib])
     writeFileSync(join(folder, 'format.json'), '')
+    assert.deepEqual(await start(), [check, storeGib])
+    if (format) writeFileSync(join(folder, 'kept-defaults.json'), '')
     assert.deepEqual(await start(), [check, storeGib])
     assert.deepEqual(await start('origin.defaultCheck=on', 'store.bytesMax=2GiB'), ['on', 2])
   })

@@ -31,8 +31,10 @@ export const keepDefaults: Migration = async old => {
   )
   const origin = note === undefined || isFault(note) ? format && { format } : note.state
   // Even an empty file is written, so that a repetition does not take the missing note for release 0.5.0.
-  if (origin && !existsSync(file))
-    await writeWhole(file, `${JSON.stringify(await defaultsOf(origin, old), null, 2)}\n`)
+  if (origin && !existsSync(file)) {
+    const text = `${JSON.stringify(await defaultsOf(origin, old), null, 2)}\n`
+    for (const copy of [mirrorOf(file), file]) await writeWhole(copy, text)
+  }
   for (const name of [noteFile, mirrorOf(noteFile)]) damage.remove(name)
   damage.resolve(noteFile)
 }
