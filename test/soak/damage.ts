@@ -3,7 +3,7 @@
 // a backup.
 
 import { globSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
 import type { CheckResult } from '../../client/checks/check-result.ts'
@@ -26,6 +26,7 @@ const patterns = [
   '{tenures.json,chain/role.json}',
   'chain/blocks',
   '{sites.json,versions.json,registry.bin,usage.sqlite,round-trips.json}',
+  'allowance.json',
   'inxt-response-cache/*/responses/*',
   '{inxt-response-cache/*/purges.json,blocks/half/response-cache.json}',
 ]
@@ -43,7 +44,27 @@ const deletableFolders = ['domains', 'blocks']
 export const damageFaults: Steps = {
   'damaged files': alone(4, soak => harmFiles(soak, damageSome)),
   'deleted files': alone(3, soak => harmFiles(soak, deleteSome)),
+  'crash with damaged files': alone(2, crashWithDamage),
   'mistyped setting': alone(2, restartWithTypo),
+}
+
+/** Only a crash leaves `recent-failures` behind, and only an upgrade writes kept-defaults.json. */
+async function crashWithDamage(soak: Soak): Promise<void> {
+  const server = soak.pick(soak.network.edges)!
+  const data = join(server.mountPoint, 'inxt')
+  const end = soak.troubles.begin(away(server))
+  await server.stopEdge('SIGKILL')
+  for (const file of ['kept-defaults.json', 'kept-defaults.json.mirror'])
+    await writeFile(join(data, file), '{}\n')
+  for (const file of globSync('{recent-failures,allowance.json,kept-defaults.json}', { cwd: data }).sort()) {
+    const kind = soak.pick(damageKinds)!
+    soak.log(`${file} of ${server} has ${kind} after a crash`)
+    await damageFile(join(data, file), kind)
+  }
+  await server.startEdge()
+  await soak.untilAnswering([server])
+  await soak.work()
+  end()
 }
 
 async function restartWithTypo(soak: Soak): Promise<void> {

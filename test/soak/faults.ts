@@ -8,6 +8,7 @@ import { clockFaults } from './clock-faults.ts'
 import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
+import { linkFaults } from './link-faults.ts'
 import { discardNewerCopies, resumeBackups } from './partner.ts'
 import { readOnlyDiskFaults } from './read-only-disk.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
@@ -20,6 +21,7 @@ const fullDisk: readonly FaultCode[] = [...absence, 'store/full', 'state/unwritt
 export const faults: Steps = {
   ...clockFaults,
   ...damageFaults,
+  ...linkFaults,
   ...readOnlyDiskFaults,
   kill: forServer(3, (soak, server) =>
     suffer(soak, `the edge of ${server} is killed`, away(server), async () => {

@@ -44,6 +44,8 @@ const quickSettings = [
   'domains.retryMs=2s',
   'certificates.checkIntervalMs=5s',
   'certificates.ordersPerHour=300',
+  // No run reaches it. With it, edges keep allowance.json.
+  'edge.monthlyTrafficBytes=1000000GiB',
 ]
 /**
  * By default, unbound keeps name servers for a day, and avoids a silent one for 15 minutes. After all of them were

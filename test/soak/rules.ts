@@ -42,4 +42,6 @@ export const soakRules: RuleTexts = {
   39: 'A small edge that is filled to its limits starts again, can be backed up, and serves all that it has.',
   40: 'After changed settings, an unpublish and a deletion, a site can return to each version in its history.',
   41: 'No address gives a stranger an earlier version, a function of one, a rule file or a protected file.',
+  42: 'Both ends of a broken route report it, and serve all that is confirmed while it lasts.',
+  43: 'An edge notices when a crowd fills its link.',
 }
