@@ -98,6 +98,7 @@ export const problemKinds = [
   'renewal',
   'traffic',
   'route',
+  'link',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

@@ -5,12 +5,14 @@ import { startInterval } from '../../base/io/interval.ts'
 import type { Overlay } from '../../overlay/overlay.ts'
 import { LinkLoad, linkSampleMs } from '../../resolver/selection/link-load.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
+import type { Problems } from '../../services/health/problems.ts'
 import { type LinkCounters, readLinkCounters, readTransfers } from './read-link.ts'
 import type { Allowance } from './watch-allowance.ts'
 
 export function watchLink(
   { log, stack }: EdgeContext,
   overlay: Pick<Overlay, 'onPing'>,
+  problems: Problems,
   allowance?: Allowance,
 ): LinkLoad {
   const link = new LinkLoad()
@@ -27,10 +29,8 @@ export function watchLink(
       bytesPerS: (1000 * bytes) / (at - before.at),
       lossShare: retransmitted / Math.max(1, retransmitted + last.segments - before.segments),
     }
-    const wasFull = link.isFull
     await link.sample(rates, readTransfers, at)
-    if (link.isFull && !wasFull)
-      log.warn(rates, 'the network link is full: DNS prefers other edges if there are any')
+    problems.set('link', link.problemAt(at))
   }
   stack.defer(startInterval(linkSampleMs, sample, err => log.error({ err }, 'measuring the link failed')))
   return link

@@ -104,7 +104,7 @@ export async function joinNetwork(
     openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
     loads: network.loads,
     ownLoad: createLoadMeter(context),
-    link: watchLink(context, overlay, allowance),
+    link: watchLink(context, overlay, health.problems, allowance),
     allowance,
   })
   const access = await openSiteAccess(context, chain, network)

@@ -33,7 +33,7 @@ async function idleLink(peerCount = 2) {
     }
   }
   await run(60, { bytesPerS: 1000 })
-  return { link, run, listCount: () => listCount }
+  return { link, run, listCount: () => listCount, problem: () => link.problemAt(now) }
 }
 
 for (const [name, isFull, situation, peerCount] of [
@@ -85,4 +85,15 @@ test('after a crowd, the load is a share of the rate that arrived, until the lin
   await run(600, { bytesPerS: 1000 })
   await run(60, some)
   assert.ok(link.load < 0.01, `${link.load}`)
+})
+
+test('a full link is reported with its rate, for ten minutes', async () => {
+  const { run, problem } = await idleLink()
+  await run(60, { transfers: largeDownload, delaysMs: [80, 80] })
+  assert.equal(problem(), undefined)
+  await run(20, { ...crowd, bytesPerS: 2_500_000 })
+  await run(60, {})
+  assert.equal(problem(), 'the network link was full at about 20 Mbit/s')
+  await run(540, {})
+  assert.equal(problem(), undefined)
 })

@@ -41,10 +41,17 @@ export class LinkLoad {
   #crowdedSamples = 0
   #capacity = Number.POSITIVE_INFINITY
   #busyAt = 0
+  #fullAt = Number.NEGATIVE_INFINITY
   #largest: Transfer | undefined
 
   get isFull(): boolean {
     return this.#crowdedSamples >= 2
+  }
+
+  /** The warning outlasts the full link, which has room again as soon as DNS has moved visitors. */
+  problemAt(now: number): string | undefined {
+    if (now - this.#fullAt >= quiet.ms) return undefined
+    return `the network link was full at about ${Number((this.#capacity / 125_000).toPrecision(2))} Mbit/s`
   }
 
   notePing(peer: string, rttMs: number, now: number): void {
@@ -72,6 +79,7 @@ export class LinkLoad {
     const delivered = isOneVisitor && isLasting ? 0 : rates.bytesPerS * (1 - rates.lossShare)
     this.#capacity = Math.max(1, delivered, this.isFull ? 0 : capacityGrowth * this.#capacity)
     this.load = this.isFull ? 1 : this.load + 0.3 * (delivered / this.#capacity - this.load)
+    if (this.isFull) this.#fullAt = now
     if (this.load >= quiet.load) this.#busyAt = now
     else if (now - this.#busyAt > quiet.ms) this.#capacity = Number.POSITIVE_INFINITY
   }

@@ -91,6 +91,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'usage is below all limits again',
     isWarning: true,
   },
+  link: {
+    effect: 'DNS sends the excess to other edges, if there are any',
+    hint: 'If this recurs, add a server in this region, or get a faster link. The visitors return automatically.',
+    end: 'the network link has not been full for ten minutes',
+    isWarning: true,
+  },
   traffic: {
     effect: 'DNS prefers other edges if there are any, and no visitor is refused',
     hint: 'Add a server in this region, or buy more traffic and raise edge.monthlyTrafficBytes.',
