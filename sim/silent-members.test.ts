@@ -85,3 +85,17 @@ test('a loss of 2 % counts as no failure', () => {
     assert.deepEqual(counts(), [0, 0, 0])
   }
 })
+
+for (const size of [2, 3])
+  test(`among ${size} members, one that has lost all others is back within 3 s of the repair`, () => {
+    for (const seed of seeds.slice(0, 10)) {
+      const { swarm } = open(seed, size)
+      swarm.run(60_000)
+      const heal = swarm.network.cut((from, to) => from === 1 || to === 1)
+      const liveCount = () => swarm.peers[1]!.machine.live().length
+      swarm.runUntil(() => liveCount() === 0, 60_000)
+      heal()
+      swarm.run(3000)
+      assert.equal(liveCount(), size - 1, `seed ${seed}`)
+    }
+  })

@@ -52,11 +52,13 @@ export class AntiEntropy {
   }
 
   wake(now: number): MembershipEffect[] {
-    if (this.#syncAt > now) return []
-    this.#requests.expire(now)
-    const { random } = this.#options
     const { syncIntervalMs, syncLostShare, joinRetryMs } = this.#tuning
     const { table } = this.#state
+    // A long gap would keep a peer apart after its link is repaired, because the others rarely ask the dead.
+    const hasLostAll = table.liveCount === 0 && this.#syncGapMs > joinRetryMs
+    if (this.#syncAt > now && !hasLostAll) return []
+    this.#requests.expire(now)
+    const { random } = this.#options
     const live = table.live()
     const isNew = this.#syncGapMs < syncIntervalMs
     this.#syncGapMs = live.length === 0 ? joinRetryMs : Math.min(2 * this.#syncGapMs, syncIntervalMs)
