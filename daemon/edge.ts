@@ -26,7 +26,7 @@ import { closeInvitationsOfDevices } from '../services/team/device-invitations.t
 import { openCountries } from '../services/usage/io/country-database.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
-import { holdSockets, receiveSockets } from './io/held-sockets.ts'
+import { holdSockets } from './io/held-sockets.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { openNotify } from './notifications/notifications.ts'
 import type { BackupCommand } from './partners/partners.ts'
@@ -73,7 +73,6 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
   const folder = resolve(given.folder)
   const settings = { ...given.settings }
   const stack = new AsyncDisposableStack()
-  const closeUnusedSockets = receiveSockets(settings)
   try {
     const { context, control } = await openContext({ settings, folder, log, stack, isProven })
     const lifecycle: Lifecycle = {
@@ -90,6 +89,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
       dashboard,
       backUp: given.backUpAtPartner,
     })
+    let leaveSockets: ReturnType<typeof holdSockets> | undefined
     const edge: Edge = {
       peer,
       settings,
@@ -99,8 +99,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
         const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
         await control.handOver(signal)
         await leaveDns(leaving, settings['edge.shutdownDelayMs'], hurry)
-        // With other edges, visitors have moved there, and a refusal sends a resolver there at once.
-        if (!leaving.hasOthers()) holdSockets(settings, log)
+        leaveSockets?.(!leaving.hasOthers())
         await stack.disposeAsync()
         // Some files are first written when they are closed.
         await updateInventory(folder).catch(withoutFault)
@@ -112,6 +111,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
       await edge.stop(AbortSignal.abort())
       throw error
     })
+    leaveSockets = holdSockets(settings, log)
     lifecycle.phase = 'serving'
     return edge
   } catch (error) {
@@ -119,8 +119,6 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
     // The error tells the operator to delete the identity of a copy.
     if (isFault(error, 'state/copied')) removeFromInventory(folder, identityFile)
     throw error
-  } finally {
-    closeUnusedSockets()
   }
 }
 

@@ -1,8 +1,9 @@
 // Listening sockets that this process got from the one before it. Clients wait in their queues until a listener with
-// the same address takes them.
+// the same address takes them. The process after this one gets the listeners in the same way.
 
 import { closeSync } from 'node:fs'
 import { SocketAddress } from 'node:net'
+import { BroadcastChannel } from 'node:worker_threads'
 
 export interface OpenSocket {
   readonly descriptor: number
@@ -16,6 +17,9 @@ export interface OpenSocket {
 
 const waiting = new Set<OpenSocket>()
 const wildcards = ['0.0.0.0', '::']
+const changesChannel = 'listeners'
+/** A thread opens its listeners together. */
+const gatherMs = 20
 
 export function inheritSockets(sockets: readonly OpenSocket[]): void {
   for (const socket of sockets) waiting.add(socket)
@@ -58,5 +62,26 @@ export function closeInheritedSockets(matches: (socket: OpenSocket) => boolean =
   for (const socket of [...waiting].filter(matches)) {
     waiting.delete(socket)
     closeSync(socket.descriptor)
+  }
+}
+
+/** Any thread calls this when it has opened or closed a listener of a running server. */
+export function reportListenerChange(): void {
+  const channel = new BroadcastChannel(changesChannel)
+  channel.postMessage(undefined)
+  channel.close()
+}
+
+/** Returns the function that ends the calls. */
+export function onListenerChange(action: () => void): () => void {
+  const channel = new BroadcastChannel(changesChannel).unref()
+  let timer: NodeJS.Timeout | undefined
+  channel.onmessage = () => {
+    clearTimeout(timer)
+    timer = setTimeout(action, gatherMs)
+  }
+  return () => {
+    clearTimeout(timer)
+    channel.close()
   }
 }

@@ -7,6 +7,7 @@
 
 import { networkInterfaces } from 'node:os'
 import { isFault } from '../fault.ts'
+import { reportListenerChange } from './inherited-sockets.ts'
 import { startInterval } from './interval.ts'
 import type { Log } from './log.ts'
 import { addressCheckMs, isMissingIpv6 } from './missing-address.ts'
@@ -66,6 +67,7 @@ export async function listenOnAll(
       if (present.includes(address)) continue
       opened.delete(address)
       await listener?.[Symbol.asyncDispose]()
+      reportListenerChange()
       log.info({ address }, 'the machine lost an address: its listeners are closed')
     }
     for (const address of present) {
@@ -76,6 +78,7 @@ export async function listenOnAll(
       }
       try {
         opened.set(address, await open(address))
+        reportListenerChange()
         log.info({ address }, 'listening on a new address')
       } catch (error) {
         if (!isFault(error)) throw error

@@ -105,7 +105,7 @@ test('descriptors that the launcher has lost are not closed', () => {
   const script = `
     import { receiveSockets } from ${JSON.stringify(join(import.meta.dirname, 'held-sockets.ts'))}
     Object.assign(process.env, { LISTEN_PID: process.pid, LISTEN_FDNAMES: Array(64).fill('listener').join(':') })
-    receiveSockets({})()
+    receiveSockets()()
     setImmediate(() => console.log('runs'))`
   assert.equal(`${execFileSync(process.execPath, ['--input-type=module', '-e', script])}`, 'runs\n')
 })

@@ -11,7 +11,7 @@ import { receiveSockets } from './held-sockets.ts'
 const ports = JSON.parse(process.argv[2]!)
 const address = '127.0.0.1'
 process.env['LISTEN_PID'] = `${process.pid}`
-const closeUnused = receiveSockets(ports)
+const closeUnused = receiveSockets()
 await once(process.stdin, 'data')
 const { log } = openLog({ name: 'next', level: 'error', file: '' })
 const respond = () => Buffer.from('next')

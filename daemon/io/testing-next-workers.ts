@@ -8,7 +8,7 @@ import { receiveSockets } from './held-sockets.ts'
 
 const ports = JSON.parse(process.argv[2]!)
 process.env['LISTEN_PID'] = `${process.pid}`
-const closeUnused = receiveSockets(ports)
+const closeUnused = receiveSockets()
 await once(process.stdin, 'data')
 const workers = startTestWorkers(3, () => emptyResponse(404, []), createMeter(), true)
 await workers.serve({ address: '127.0.0.1', port: ports['http.port'] })

@@ -1,5 +1,5 @@
-// Restarts and upgrades edges under a real systemd, with the release archive. A visitor counts what is refused, lost or
-// answered wrongly, and measures its longest wait. It needs Debian's systemd-container and bubblewrap.
+// Restarts, kills and upgrades edges under a real systemd, with the release archive. A visitor counts what is refused,
+// lost or answered wrongly, and measures its longest wait. It needs Debian's systemd-container and bubblewrap.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -20,8 +20,11 @@ enterPrivateNetwork()
 describe('a restart under systemd', () => {
   const stack = new AsyncDisposableStack()
   const release = releaseName(process.arch)
-  /** The reset keeps a quick machine below systemd's limit of five starts in ten seconds. */
-  const restart = 'systemctl reset-failed inxt-edge; systemctl restart inxt-edge'
+  const restart = 'systemctl restart inxt-edge'
+  const kill = 'pid=$(systemctl show --value -p MainPID inxt-edge); test $pid -gt 0; kill -KILL $pid'
+  const crash = `${kill}; while kill -0 $pid 2>/dev/null; do sleep 0.1; done
+    until systemctl is-active -q inxt-edge; do sleep 0.1; done`
+  const openPorts = 'ss -Hlntu "( sport = :53 or sport = :80 or sport = :443 )"'
   const laptop = 'XDG_CONFIG_HOME=/shared/laptop inxt'
   const target: Target = { address: '127.0.0.4', host: 'mysite.cdn.example.org', httpPort: 80 }
   let folder: string
@@ -58,6 +61,25 @@ describe('a restart under systemd', () => {
     )
   }
 
+  async function refusesNobody(t: TestContext, command: string): Promise<void> {
+    const counts = await readDuring(target, () => first.run(`${command}; sleep 1`))
+    for (const { kind, ...count } of counts) t.diagnostic(`${kind}: ${JSON.stringify(count)}`)
+    for (const { kind, outcomes } of counts) {
+      const { right = 0, ECONNRESET: cut = 0, lost = 0, ...others } = outcomes
+      // Only requests in progress may fail, and the visitor sends ten a second.
+      assert.ok(right > 0 && cut + lost <= 5, `${kind}: ${JSON.stringify(outcomes)}`)
+      assert.deepEqual(others, {}, kind)
+    }
+  }
+
+  const closes = (withinMs: number) =>
+    until('the ports close', withinMs, async () => (await first.run(openPorts)) === '' || undefined)
+
+  /** Runs `script` in each thread of the next processes, before the program. */
+  async function preload(script: string): Promise<void> {
+    await writeFile(join(folder, 'shared', 'preload.mjs'), script)
+  }
+
   before(async () => {
     assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
     // DNS at a wildcard listens only on the addresses of interfaces.
@@ -77,6 +99,10 @@ describe('a restart under systemd', () => {
     const create = `inxt network create --domain cdn.example.org --address ${target.address} --authority local --json`
     invitations = JSON.parse(await first.run(`${create} --set edge.shutdownDelayMs=2s`)).invitations
     await first.run(`${laptop} network join ${invitations.publisher}; ${laptop} publish site mysite`)
+    await preload('')
+    await first.run(`cd /etc/systemd/system; mkdir -p inxt-edge.service.d
+      printf '[Service]\\nEnvironment=NODE_OPTIONS=--import=/shared/preload.mjs\\n' >inxt-edge.service.d/test.conf
+      systemctl daemon-reload`)
     await serves()
   })
   after(() => stack.disposeAsync())
@@ -85,6 +111,36 @@ describe('a restart under systemd', () => {
 
   test('the only edge loses nothing in an upgrade', t =>
     losesNothing(t, `ln -sfn /shared/new/${release} /opt/inxt/current; systemctl daemon-reload; ${restart}`))
+
+  test('the only edge refuses nobody when it crashes twice', async t => {
+    await refusesNobody(t, crash)
+    await refusesNobody(t, crash)
+  })
+
+  for (const threads of [1, 3])
+    test(`the sockets of ${threads} failed threads get no visitors, and those of their successors are held`, async t => {
+      await preload(`const workers = []
+        process.on('worker', worker => /^(http|dns)$/.test(worker.threadName) && workers.push(worker))
+        process.on('SIGUSR2', () => workers.forEach(worker => worker.terminate()))`)
+      await configure({ 'http.workers': threads, 'dns.workers': threads })
+      await first.run(restart)
+      const sockets = async () => (await first.run(`${openPorts} -e | grep -o 'ino:[0-9]*'`)).split('\n')
+      const earlier = await sockets()
+      await first.run('kill -USR2 $(systemctl show --value -p MainPID inxt-edge)')
+      await until('new sockets have replaced all', 30_000, async () => {
+        const later = await sockets()
+        assert.equal(later.length, earlier.length)
+        assert.ok(!later.some(inode => inode !== '' && earlier.includes(inode)))
+        assert.equal(
+          await first.run('systemctl show --value -p NFileDescriptorStore inxt-edge'),
+          `${later.length - 1}\n`,
+        )
+        return true
+      })
+      await losesNothing(t, 'sleep 2')
+      await preload('')
+      await refusesNobody(t, crash)
+    })
 
   test('threads, addresses and ports can change, and threads lose nothing', async t => {
     await configure({ 'http.workers': 3, 'dns.workers': 2, 'http.port': 8080, 'edge.listen': '0.0.0.0' })
@@ -108,22 +164,54 @@ describe('a restart under systemd', () => {
     await first.run('cp -p /etc/inxt/edge.json /var/tmp; echo broken >/etc/inxt/edge.json')
     await first.run('rm /var/lib/inxt/last-settings.json')
     assert.notEqual((await first.attempt(restart)).code, 0)
-    assert.equal(await first.run('ss -Hlntu "( sport = :53 or sport = :80 or sport = :443 )"'), '')
+    assert.equal(await first.run(openPorts), '')
     await first.run(`cp -p /var/tmp/edge.json /etc/inxt; ${restart}`)
+    await serves()
+  })
+
+  test('a crash loop closes the ports, is slow, and ends when its cause does', async () => {
+    const restarts = async () => Number(await first.run('systemctl show --value -p NRestarts inxt-edge'))
+    const earlier = await restarts()
+    await preload('process.exit(1)')
+    await first.run(kill)
+    await closes(5000)
+    await first.run('sleep 11')
+    assert.ok([3, 4].includes((await restarts()) - earlier))
+    await preload('')
+    await serves()
+  })
+
+  test('a start that hangs closes the ports after 15 s, and may still succeed', async () => {
+    await preload(`import fs from 'node:fs/promises'
+      import { syncBuiltinESMExports } from 'node:module'
+      import { setTimeout } from 'node:timers/promises'
+      const { link } = fs
+      fs.link = async (from, to) => link(from, to, to.endsWith('/lock') && (await setTimeout(22_000)))
+      syncBuiltinESMExports()`)
+    await first.run(`until systemctl is-active -q inxt-edge; do sleep 0.1; done; ${kill}; sleep 12`)
+    await preload('')
+    assert.notEqual(await first.run(openPorts), '')
+    await closes(8000)
+    await first.run('systemctl start inxt-edge')
+    await serves()
+  })
+
+  test('the ports of a removed program close', async () => {
+    await first.run(`mv /opt/inxt/current /opt/inxt/removed; ${kill}`)
+    await closes(5000)
+    await first.run(`mv /opt/inxt/removed /opt/inxt/current; ${restart}`)
     await serves()
   })
 
   test('a unit without a descriptor store works', async () => {
     const unit = '/etc/systemd/system/inxt-edge.service'
-    await first.run(
-      `sed -i.new '/^FileDescriptorStoreMax\\|^ExecStopPost/d' ${unit}; systemctl daemon-reload`,
-    )
+    await first.run(`sed -i.new '/^FileDescriptorStoreMax/d' ${unit}; systemctl daemon-reload`)
     await first.run(restart)
     await serves()
-    await first.run(`mv ${unit}.new ${unit}; systemctl daemon-reload`)
+    await first.run(`mv ${unit}.new ${unit}; systemctl daemon-reload; ${restart}`)
   })
 
-  test('one of two edges refuses its visitors while it restarts, and lets none wait', async () => {
+  test('one of two edges refuses nobody when it restarts or crashes', async t => {
     await first.run(`echo later >site/later.txt; ${laptop} publish site mysite`)
     second = await boot('second')
     const join = `inxt edge join ${invitations.edge} --address 127.0.0.5 --as second`
@@ -131,9 +219,8 @@ describe('a restart under systemd', () => {
     await serves({ ...target, address: '127.0.0.5' })
     // The laptop learns of the second server when it next uses the network.
     await first.run(`${laptop} status`)
-    const counts = await readDuring(target, () => first.run(restart))
-    const http = counts.find(({ kind }) => kind === 'HTTP')!
-    assert.ok(http.outcomes['ECONNREFUSED']! > 0 && http.outcomes['lost'] === undefined, JSON.stringify(http))
+    await losesNothing(t, restart)
+    await refusesNobody(t, crash)
   })
 
   test('the second server has the earlier versions after the loss of the first', async () => {

@@ -17,6 +17,7 @@ import { withKeptDefaults } from '../../../config/io/kept-defaults.ts'
 import { logWarnings, refuseRepeated } from '../../../config/io/read-settings.ts'
 import { handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
+import { receiveSockets } from '../../../daemon/io/held-sockets.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
 import { checkFilesOf, findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
 import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
@@ -42,6 +43,7 @@ interface AfterSetup {
 export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<void> {
   prepareHeap()
   alignPauses()
+  const closeUnusedSockets = receiveSockets()
   const stopped = shutdownSignal()
   const { config, data: folder } = options
   const last = config && folder ? new LastSettings(config, join(folder, 'last-settings.json')) : undefined
@@ -58,6 +60,7 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
       attempt => start({ ...options, config: attempt.source }, setup, attempt),
       ({ code }) => code.startsWith('config/'),
     ) ?? start(options, setup))
+    closeUnusedSockets()
     fixOwnEdge()
     if (isReloadDue) onReload()
     const { node, data, log, unlock } = running

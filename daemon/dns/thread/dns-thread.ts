@@ -5,7 +5,7 @@ import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
-import { passSockets } from '../../../base/io/inherited-sockets.ts'
+import { passSockets, reportListenerChange } from '../../../base/io/inherited-sockets.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
@@ -100,6 +100,7 @@ export class DnsThread implements AsyncDisposable {
     const link = new Link(worker)
     const running = { worker, link, publisher: new Publisher(link, state, lastSent) }
     worker.on('error', err => log.error({ err }, 'the DNS thread failed'))
+    link.onClose(reportListenerChange)
     link.onClose(() => realClock.after(restartMs, () => this.#replace()))
     this.group.add(link)
     this.#require(running, running.publisher.publishAll())
@@ -110,7 +111,7 @@ export class DnsThread implements AsyncDisposable {
     if (!this.#isListening) return
     this.#options.log.warn('starting a new DNS thread')
     this.#running = this.#start()
-    this.#require(this.#running, this.#running.link.call(toThread.listen, []))
+    this.#require(this.#running, this.#running.link.call(toThread.listen, []).then(reportListenerChange))
   }
 
   /** A thread that has missed an update would give wrong answers, so it is replaced. */

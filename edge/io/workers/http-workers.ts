@@ -8,7 +8,7 @@ import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { within } from '../../../base/concurrency/within.ts'
 import { keepAliveClock, realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
-import { takeSockets } from '../../../base/io/inherited-sockets.ts'
+import { reportListenerChange, takeSockets } from '../../../base/io/inherited-sockets.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { type ListenAddress, listenTcp } from '../../../base/io/listen.ts'
 import { addressCheckMs, isMissingIpv6 } from '../../../base/io/missing-address.ts'
@@ -197,6 +197,7 @@ export class HttpWorkers implements AsyncDisposable {
     })
     thread.link.onClose(() => {
       if (this.#stopping !== undefined) return
+      reportListenerChange()
       meter.count('http.workers.restarted')
       log.error({ err: thread.error }, 'a thread of the HTTP server exited: starting a replacement')
       const waitMs = Math.max(0, startedAt + restartMs - performance.now())
@@ -212,7 +213,7 @@ export class HttpWorkers implements AsyncDisposable {
       const isMissing = await isMissingIpv6(request.address)
       if (thread.link.isClosed || !this.#servers.has(request.server)) return
       if (isMissing) realClock.after(addressCheckMs, () => void reopen(request).catch(replace))
-      else await listenIn(thread, request)
+      else await listenIn(thread, request).then(reportListenerChange)
     }
     for (const request of this.#servers.values()) reopen(request).catch(replace)
   }
