@@ -270,7 +270,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     debian: ['systemd-container'],
   },
   'platforms-restart': {
-    summary: 'restarts and an upgrade under systemd lose no request',
+    summary: 'restarts, crashes and an upgrade under systemd refuse no request',
     ...platform('restart'),
     usualS: 100,
     covers: [...archive, ...everyEdge],
