@@ -1,16 +1,15 @@
 // Runs the search for unreachable edges (isolation.ts) on gossip and real connections.
 
 import { connect } from 'node:net'
-import { realClock } from '../../../base/io/clock.ts'
+import { isDeepStrictEqual } from 'node:util'
 import { startInterval } from '../../../base/io/interval.ts'
-import { realRandom } from '../../../base/io/secure-random.ts'
 import { contentFor } from '../../content/content-for.ts'
 import type { ContentPart } from '../../content/content-part.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import { createSitePolicies } from '../../selection/edge-policies.ts'
-import { type Isolation, IsolationCheck, type StoreReplicas } from '../isolation.ts'
+import { findIsolation, type Isolation, noIsolation, type StoreReplicas } from '../isolation.ts'
 
 export interface IsolationSources {
   readonly network: Network
@@ -32,36 +31,33 @@ export function watchIsolation(
   const { log, stack } = context
   const { overlay } = network
   const versions = createSitePolicies(context, contentFor(context, content), () => true)
-  const edges = new IsolationCheck({
-    others() {
-      const ignored = new Set([overlay.peer, ...overlay.departed()])
-      return mayBeTestRestore() ? [] : network.registered().filter(({ peer }) => !ignored.has(peer))
-    },
-    heard: () => new Set(overlay.routable().flatMap(({ id, status }) => (status === 'alive' ? id : []))),
-    stores,
-    isStatic(label) {
-      const name = network.name(label)
-      const root = name && network.rootOf(name)
-      if (root === undefined) return true
-      versions.policyOf(label, root)
-      return versions.known(label)?.root === root && versions.known(label)!.isStatic === true
-    },
-    isUnreachable,
-    onChange() {
-      const { isAlone, sitesWithoutData } = edges.isolation()
-      const fields = { isAlone, sitesWithoutData: sitesWithoutData.size }
-      if (isAlone || sitesWithoutData.size > 0)
-        log.warn(fields, 'other edges are out of reach, so this edge delays its DNS answers')
-      else log.info('this edge no longer delays its DNS answers')
-      onChange()
-    },
-    now: realClock.now,
-    random: realRandom,
-  })
+  const isStatic = (label: string): boolean => {
+    const name = network.name(label)
+    const root = name && network.rootOf(name)
+    if (root === undefined) return true
+    versions.policyOf(label, root)
+    return versions.known(label)?.root === root && versions.known(label)!.isStatic === true
+  }
+  let isolation = noIsolation
+  const turn = async (): Promise<void> => {
+    const heard = new Set(overlay.routable().flatMap(({ id, status }) => (status === 'alive' ? id : [])))
+    const ignored = new Set([overlay.peer, ...overlay.departed()])
+    const others = mayBeTestRestore() ? [] : network.registered().filter(({ peer }) => !ignored.has(peer))
+    const unheard = others.filter(({ peer }) => !heard.has(peer))
+    const hearsNobody = unheard.length === others.length
+    const found = await findIsolation({ unheard, hearsNobody, stores, isStatic, isUnreachable })
+    if (isDeepStrictEqual(found, isolation)) return
+    const { isAlone, sitesWithoutData } = (isolation = found)
+    const fields = { isAlone, sitesWithoutData: sitesWithoutData.size }
+    if (isAlone || sitesWithoutData.size > 0)
+      log.warn(fields, 'other edges are out of reach, so this edge delays its DNS answers')
+    else log.info('this edge no longer delays its DNS answers')
+    onChange()
+  }
   const onBug = (err: unknown): void =>
     log.error({ err }, 'looking for unreachable edges failed because of a bug')
-  stack.defer(startInterval(1000, async () => edges.turn(), onBug))
-  return () => edges.isolation()
+  stack.defer(startInterval(1000, turn, onBug))
+  return () => isolation
 }
 
 function isUnreachable({ address, httpPort }: LiveEdge): Promise<boolean> {
