@@ -67,7 +67,7 @@ export const certificateSettings = {
     max: 1_000_000,
     description:
       'Maximum number of certificates, with their keys, that this edge sends to one other edge per hour.',
-    advice: 'A new edge needs one for each host that it serves.',
+    advice: 'A new edge needs one for each host that it serves. A private network allows these in addition.',
   },
   'certificates.checkIntervalMs': {
     default: 60_000,

@@ -148,6 +148,7 @@ export async function openNaming(
     awaitAdmission: admission.trusted && (name => admission.awaitPolicy(labelBelow(suffix, name) ?? '')),
     switchedHosts: proposal => domainZones.switchedHosts(proposal),
     lacksZones: () => domainZones.syncStatus().isRunning,
+    isExcluded: peer => admission.standings().excluded.has(peer),
     isZoneLoading: name =>
       (!domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined) ||
       admission.policies.isReading(labelBelow(suffix, name) ?? ''),

@@ -65,7 +65,10 @@ export async function openReports(
       const { hasOldChain, lacksZones } = network.withdrawals.of(network.overlay.peer) ?? {}
       return hasOldChain && !lacksZones
     },
-    zoneSync: () => naming.domainZones.syncStatus(),
+    zoneSync() {
+      const status = naming.domainZones.syncStatus()
+      return naming.certificates?.isCopying?.() ? { ...status, isRunning: true } : status
+    },
     changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
     hasPartners: () => naming.partners?.owning.hasPartners === true,

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
 import { CertificateOffers } from './certificate-offers.ts'
 
-test('each edge gets each certificate once, a few in a round, also after an absence or a refusal', async () => {
+test('each edge gets each certificate once, also after an absence or a refusal', async () => {
   const certificates = [...'abcdefg'].map(host => ({ host }))
   const asked = new Map<string, string>()
   let isFirstRound = true
@@ -14,7 +14,6 @@ test('each edge gets each certificate once, a few in a round, also after an abse
       if (isFirstRound && peer === 'away') throw new Fault('net/unreachable', 'no answer')
       if (isFirstRound && peer === 'refusing' && host === 'a')
         throw new Fault('certificate/refused', 'not yet')
-      return true
     },
   })
   const round = async (): Promise<object> => {
@@ -23,9 +22,8 @@ test('each edge gets each certificate once, a few in a round, also after an abse
     isFirstRound = false
     return Object.fromEntries(asked)
   }
-  assert.deepEqual(await round(), { present: 'abcde', away: 'a', refusing: 'abcdef' })
-  assert.deepEqual(await round(), { present: 'fg', away: 'abcde', refusing: 'ag' })
-  assert.deepEqual(await round(), { away: 'fg' })
+  assert.deepEqual(await round(), { present: 'abcdefg', away: 'a', refusing: 'abcdefg' })
+  assert.deepEqual(await round(), { away: 'abcdefg', refusing: 'a' })
   assert.deepEqual(await round(), {})
 })
 
@@ -35,7 +33,7 @@ test('an edge that returns from a backup gets what it lacks in one round', async
   let peers = ['edge']
   const offers = new CertificateOffers({
     peersOf: () => peers,
-    send: async (_, host) => held.size < held.add(host).size,
+    send: async (_, host) => held.add(host),
   })
   await offers.offer(certificates)
   peers = []

@@ -6,16 +6,13 @@ import { isFault } from '../../base/fault.ts'
 export interface OfferOptions<Peer> {
   /** Returns the other live edges that DNS may name for `host`. */
   readonly peersOf: (host: string) => readonly Peer[]
-  /** Returns false if the edge had a certificate for `host` already. Throws a Fault if it still has none. */
-  readonly send: (peer: Peer, host: string) => Promise<boolean>
+  /** Throws a Fault if the edge still has no certificate for `host`. */
+  readonly send: (peer: Peer, host: string) => Promise<unknown>
 }
 
 interface Offered {
   readonly host: string
 }
-
-/** With a round a minute, half of `certificates.sharesPerPeerPerHour` is left for handshakes. */
-const perRoundMax = 5
 
 export class CertificateOffers<Peer> {
   readonly #options: OfferOptions<Peer>
@@ -41,13 +38,12 @@ export class CertificateOffers<Peer> {
   }
 
   async #offerTo(peer: Peer, offers: readonly { certificate: Offered }[]): Promise<void> {
-    let taken = 0
     for (const { certificate } of offers) {
       const holders = this.#holders.get(certificate) ?? new Set()
       if (holders.has(peer)) continue
       this.#holders.set(certificate, holders.add(peer))
       try {
-        if ((await this.#options.send(peer, certificate.host)) && ++taken === perRoundMax) return
+        await this.#options.send(peer, certificate.host)
       } catch (error) {
         holders.delete(peer)
         if (!isFault(error)) throw error

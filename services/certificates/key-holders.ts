@@ -1,31 +1,29 @@
-// The edges that may have TLS keys: those that DNS names, and those that have visitors just before or after that.
+// The edges that may have TLS keys. An edge needs them before DNS names it, and for its last visitors afterwards.
 
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 
-/** The maximum of `edge.shutdownDelayMs`. */
-const stoppingMs = 600_000
+interface Options {
+  readonly isPrivate: boolean
+  /** Whether an edge has sent wrong data. */
+  readonly isExcluded: (peer: PeerId) => boolean
+  readonly now: () => number
+}
 
-/** Only an edge that served until it announced its stop counts, so an excluded one gains nothing by announcing it. */
-export function watchKeyHolders(network: Network, isPrivate: boolean, now: () => number) {
-  const { overlay, withdrawals } = network
-  const stoppingUntil = new Map<PeerId, number>()
+/** The maximum of `edge.shutdownDelayMs`. */
+const lastVisitorsMs = 600_000
+
+/** A team trusts all its edges. Another operator's must be in DNS, or have left it lately. */
+export function watchKeyHolders(network: Network, { isPrivate, isExcluded, now }: Options) {
+  const visitedUntil = new Map<PeerId, number>()
   let live = network.liveEdges()
   network.onChange(() => {
-    const before = live
+    for (const { peer } of live) visitedUntil.set(peer, now() + lastVisitorsMs)
     live = network.liveEdges()
-    const departed = new Set([
-      ...overlay.departed(),
-      ...(overlay.self().status === 'left' ? [overlay.peer] : []),
-    ])
-    for (const peer of stoppingUntil.keys()) if (!departed.has(peer)) stoppingUntil.delete(peer)
-    for (const { peer } of before) if (departed.has(peer)) stoppingUntil.set(peer, now() + stoppingMs)
   })
   return (peer: PeerId): LiveEdge | undefined => {
-    const isStarting = isPrivate && withdrawals.of(peer)?.lacksZones
-    const isStopping = now() < (stoppingUntil.get(peer) ?? 0)
-    const edges = isStopping ? network.registered() : isStarting ? network.members() : network.liveEdges()
-    return edges.find(edge => edge.peer === peer)
+    const mayBeUnlisted = isPrivate || (now() < (visitedUntil.get(peer) ?? 0) && !isExcluded(peer))
+    return (mayBeUnlisted ? network.registered() : live).find(edge => edge.peer === peer)
   }
 }

@@ -40,9 +40,9 @@ import { openDnsChallenges } from '../open-dns-challenges.ts'
 import { HostPreparation } from '../prepare-hosts.ts'
 import type { PartnerOrders } from './certificate-issuer.ts'
 import type { ExposedKeys } from './exposed-keys.ts'
+import { copyFirstCertificates } from './first-certificates.ts'
 import { localRootEnds } from './local-root-end.ts'
 import { openCertificateOffers } from './open-certificate-offers.ts'
-import { openFirstCertificates } from './open-first-certificates.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
@@ -70,6 +70,8 @@ export interface CertificateSources {
   readonly isZoneLoading: (host: string) => boolean
   /** Whether this edge is still fetching its zones after a start. */
   readonly lacksZones: () => boolean
+  /** Whether an edge has sent wrong data. */
+  readonly isExcluded: (peer: PeerId) => boolean
 }
 
 /** Returns undefined if there is no authority. Faults: config/invalid, config/unreadable. */
@@ -201,6 +203,7 @@ async function openAuthority(
     isPending,
     isZoneLoading,
     lacksZones,
+    isExcluded,
     awaitAdmission,
     isPrivate,
     mayBeTestRestore,
@@ -218,7 +221,7 @@ async function openAuthority(
   const { overlay } = network
   const edgesOf = (host: string): readonly LiveEdge[] =>
     rules.hasCertificate(host) ? network.liveEdges().filter(edge => rules.admits(host, edge)) : []
-  const holderOf = watchKeyHolders(network, isPrivate, realClock.now)
+  const holderOf = watchKeyHolders(network, { isPrivate, isExcluded, now: realClock.now })
   const mayHold = (host: string, peer: PeerId): boolean => {
     const edge = rules.hasCertificate(host) ? holderOf(peer) : undefined
     return edge !== undefined && rules.admits(host, edge)
@@ -234,7 +237,8 @@ async function openAuthority(
       return issuer.share(host, manager, shareWaitMs)
     },
     get perHourMax() {
-      return settings['certificates.sharesPerPeerPerHour']
+      // Each edge of a team gets every certificate.
+      return settings['certificates.sharesPerPeerPerHour'] + (isPrivate ? manager.all().length : 0)
     },
   }
   let exchange: CertificateExchange | undefined
@@ -294,7 +298,7 @@ async function openAuthority(
   return {
     exposedKeys,
     isCopying: isPrivate
-      ? openFirstCertificates(context, network, { hostsFor, adopt, lacksZones })
+      ? copyFirstCertificates(context, network, { hostsFor, adopt, lacksZones })
       : undefined,
     preparation: new HostPreparation({
       network,

@@ -38,7 +38,7 @@ export function openCertificateOffers(
   })
   const offers = new CertificateOffers({
     peersOf: host => edgesOf(host).flatMap(({ peer }) => (peer === overlay.peer ? [] : peer)),
-    send: async (peer, host) => fromUtf8(await requests.ask(peer, utf8(host))) === 'taken',
+    send: (peer, host) => requests.ask(peer, utf8(host)),
   })
   return certificates =>
     void offers.offer(certificates.filter(({ notAfter }) => notAfter > Date.now())).catch(onBug)
