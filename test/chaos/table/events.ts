@@ -16,6 +16,8 @@ import { request, siteFiles } from './steady-visitors.ts'
 import { deadlineMs, host, publishFiles, succeeds, type Trial } from './trial.ts'
 
 const hourMs = 3_600_000
+/** An edge that earlier events have killed several times stays out of DNS for up to this time. */
+const returnMsMax = 255_000
 
 async function untilNames(
   { lab }: Trial,
@@ -24,7 +26,7 @@ async function untilNames(
   named: readonly number[],
 ): Promise<void> {
   const wanted = named.map(lab.bed.address).sort()
-  await until(`edge ${machine} names the edges ${named} for ${name}`, deadlineMs, async () => {
+  await until(`edge ${machine} names the edges ${named} for ${name}`, deadlineMs + returnMsMax, async () => {
     assert.deepEqual((await resolveAt(lab.bed.address(machine), name)).addresses.sort(), wanted)
     return true
   })
