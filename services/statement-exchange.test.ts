@@ -103,6 +103,21 @@ test('a statement of a signer without rights needs half of the edges, or one in 
   }
 })
 
+test('an edge whose chain is behind takes a statement as soon as it learns of the name', async () => {
+  const network = new TestNetwork()
+  const first = await startEdge(network, 1)
+  first.add('shop', 7)
+  for (const number of [2, 3]) await startEdge(network, number, { judge: () => 'unproven' })
+  let isKnown = false
+  const behind = await startEdge(network, 4, { judge: () => (isKnown ? 'new' : 'unproven') })
+  await network.pass(120_000, 500)
+  isKnown = true
+  await network.namesChanged(['blog'])
+  assert.equal(behind.get('shop', ''), undefined)
+  await network.namesChanged(['shop'])
+  assert.equal(behind.get('shop', ''), 7)
+})
+
 test('an edge that has yet to open its table does not count as compared', async () => {
   const network = new TestNetwork()
   const starting = network.start(1)

@@ -111,6 +111,8 @@ const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
 export class StatementExchange {
   readonly #options: ExchangeOptions
   readonly #refused = boundedCache<string, { until: number; refusals: number }>(100_000)
+  /** Statements whose signer had no right here, by id. They may have arrived before the registration of their name. */
+  readonly #unproven = boundedCache<string, Row>(256)
   readonly #limiter = new RateLimiter(checks)
   readonly #pause = createYield(2, 1)
   /** Members that this edge has synced with since they appeared. */
@@ -166,6 +168,14 @@ export class StatementExchange {
   compareSoon(): void {
     this.#roundAt = 0
     this.#refused.clear()
+  }
+
+  /** Checks the refused statements of these names again, because a site may be unusable without them. */
+  async namesChanged(labels: readonly string[]): Promise<void> {
+    const changed = new Set(labels)
+    const due = [...this.#unproven.values()].filter(({ label }) => changed.has(label))
+    for (const row of due) this.#unproven.delete(row.id)
+    await this.#addAll(due.map(({ kind, label, statement }) => [kind, label, statement]))
   }
 
   /** Call it every `tickMs`, once all kinds are open. */
@@ -250,8 +260,11 @@ export class StatementExchange {
     for (const row of received) {
       try {
         let verdict = table.add(...row, trustsEdges)
-        if (verdict === 'unproven' && (await this.#isConfirmedByPeers(rowOf(...row))))
-          verdict = table.add(...row, true)
+        if (verdict === 'unproven') {
+          const unproven = rowOf(...row)
+          if (unproven.text.length <= statementBytesMax) this.#unproven.set(unproven.id, unproven)
+          if (await this.#isConfirmedByPeers(unproven)) verdict = table.add(...row, true)
+        }
         if (verdict === 'new') added.push(row)
       } catch (error) {
         if (!isFault(error)) this.#options.onBug(error)

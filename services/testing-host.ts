@@ -190,6 +190,11 @@ export class TestNetwork {
     })
   }
 
+  /** Tells the tables of statements of a change of the registry. */
+  async namesChanged(labels: readonly string[]): Promise<void> {
+    for (const exchange of this.#exchanges.values()) await exchange.namesChanged(labels)
+  }
+
   /** An edge that has opened no kind of statements is like one of a release without the table. */
   #exchangeOf(
     self: string,

@@ -56,6 +56,7 @@ export function openStatements(context: StorageContext, network: Network, isPriv
     random: realRandom,
     onBug,
   })
+  network.onChain(({ labels }) => void exchange.namesChanged(labels).catch(onBug))
   return {
     open: kind => exchange.open(kind),
     compareSoon: () => exchange.compareSoon(),
