@@ -140,6 +140,20 @@ test('the relay reads nothing, and another one takes over when it stops', async 
   assert.equal(await echo(a, b), 'hello')
 })
 
+test("checks keep a working circuit, and leave room for libp2p's own ping", async () => {
+  await using edges = new TestEdges()
+  const livePeers = mock.fn(() => [...edges.addresses.keys()])
+  const { a, b, cut } = await openNetwork(edges, { isPrivate: true, livePeers })
+  await cut()
+  await doubtUntil(a, b, 'a circuit is open', () => a.channel.routes.broken().size > 0)
+  const circuit = a.host.node.getConnections().find(({ remotePeer }) => `${remotePeer}` === b.peer)!
+  // libp2p allows one such stream, and aborts the connection if its monitor cannot open it.
+  const ping = await circuit.newStream('/ipfs/ping/1.0.0')
+  const before = livePeers.mock.callCount()
+  await doubtUntil(a, b, 'checks are over', () => livePeers.mock.callCount() > before + 3)
+  assert.deepEqual([circuit.status, ping.status], ['open', 'open'])
+})
+
 for (const [name, fault] of [
   ['stalls, but accepts new connections', 'stall'],
   ['accepts no new connections, but has one', 'refuse'],

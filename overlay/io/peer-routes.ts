@@ -119,13 +119,9 @@ export class PeerRoutes {
   async #check(peer: PeerId, address: Address, signal: AbortSignal): Promise<void> {
     const before = this.#allTo(peer)
     const [direct, circuits] = [before.filter(isDirect), before.filter(one => !isDirect(one))]
-    const ping = async (connection: Connection) => {
-      await (await connection.newStream('/ipfs/ping/1.0.0', { signal })).close()
-      return connection
-    }
     const first = <T>(attempts: Promise<T>[]) => Promise.any(attempts).catch(() => undefined)
-    const heard = first<unknown>([...knock(address, signal), ...direct.map(ping)])
-    const relayed = first(circuits.map(ping))
+    const heard = first<unknown>([...knock(address, signal), ...direct.map(one => ping(one, signal))])
+    const relayed = first(circuits.map(one => ping(one, signal)))
     if (await within(realClock, silenceMs.direct, heard)) return
     const kept = await within(realClock, silenceMs.relayed, relayed)
     const circuit = kept ?? (await first(this.#dialCircuits(peer, signal)))
@@ -194,6 +190,13 @@ export class PeerRoutes {
       else for (const stream of streams) stream.dispatchEvent(new Event('superseded'))
     }
   }
+}
+
+/** The refusal of an unknown protocol is an answer. A second stream of libp2p's ping would abort the connection. */
+async function ping(connection: Connection, signal: AbortSignal): Promise<Connection> {
+  const error = await connection.newStream('/inxt/unknown', { signal }).catch(error => error)
+  if (error.name === 'UnsupportedProtocolError') return connection
+  throw error
 }
 
 /** Starts TCP handshakes one after another. A single one would be repeated only after 1 and 3 s. */
