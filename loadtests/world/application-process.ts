@@ -1,4 +1,4 @@
-// The application behind the origin's nginx. `?kb=` sets the size of a response, and `?ms=` the time that it takes.
+// The application behind nginx. `?kb=` sets the size of a response, and `?ms=` the time that it takes.
 
 import { randomBytes } from 'node:crypto'
 import { createServer } from 'node:http'

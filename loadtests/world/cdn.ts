@@ -15,6 +15,10 @@ export interface Cdn {
   readonly roundRobin?: string
   /** Stops the server gracefully, and starts it again. */
   restart?(server: Host): Promise<void>
+  /** Kills the process that serves, and leaves its restart to its supervisor. */
+  crash?(server: Host): Promise<void>
+  /** Has the files of the site in its folder `site`. */
+  readonly owner?: Host
   /** Runs a command of `inxt` as the owner of the site, and returns its output. */
   inxt?(...args: string[]): Promise<string>
 }
@@ -26,16 +30,29 @@ export interface CdnKind {
 }
 
 export const page = '<!doctype html><title>Home</title>'
+
+export interface Resource {
+  readonly path: string
+  readonly bytes: number
+}
+
+export const home: Resource = { path: '/', bytes: page.length }
+/** Read from the first city for each request. */
+export const data: Resource = { path: '/data', bytes: 2000 }
+export const download: Resource = { path: '/download.bin', bytes: 250_000 }
+
 /** Default of `dns.addressTtlS`, which the peer gets too. */
 export const addressTtlS = 30
 
+export const serverIn = ({ servers }: Cdn, city: City): Host => servers.find(server => server.city === city)!
+
 /** Asks from the hub, whose address is in no country, so that the edges learn nothing about visitors. */
-export async function untilServed({ name, site, servers }: Cdn): Promise<void> {
+export async function untilServed({ name, site, servers }: Cdn, { path, bytes } = home): Promise<void> {
   for (const { address, city } of servers)
-    await until(`${name} serves ${site} in ${city}`, 180_000, async () => {
-      const request = { address, host: site, path: '/', timeout: 10_000, rejectUnauthorized: false }
-      const { body } = await loadPage({ ...request, scheme: 'https' })
+    await until(`${name} serves ${site}${path} in ${city}`, 180_000, async () => {
+      const request = { address, host: site, path, timeout: 10_000, rejectUnauthorized: false }
+      const { status, body } = await loadPage({ ...request, scheme: 'https' })
       const { addresses } = await resolveAt(address, site)
-      return (`${body}` === page && addresses.length > 0) || undefined
+      return (status === 200 && body.length === bytes && addresses.length > 0) || undefined
     })
 }

@@ -1,13 +1,16 @@
 // The peer: gdnsd and nginx in each city. A country gets the healthy server that is nearest on the globe.
+// An application in the first city has the data. A server is healthy only while it gets them from there.
 //
 // gdnsd cannot read the layout of INXT's country database, so it gets the same networks as a list.
 
+import { randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { countryCodes, placeOfCountry } from '../../base/geography/countries.ts'
 import { distanceKm } from '../../base/geography/globe.ts'
-import { until } from '../../test/harness/processes.ts'
+import { type Started, until } from '../../test/harness/processes.ts'
 import { loadPage } from '../../test/harness/visitor.ts'
-import { addressTtlS, type CdnKind, page } from './cdn.ts'
+import { addressTtlS, type CdnKind, data, download, page } from './cdn.ts'
 import { placeOf } from './cities.ts'
 import { type CountryNetwork, dotted } from './country-networks.ts'
 import { startNginx } from './nginx.ts'
@@ -15,7 +18,10 @@ import type { Host, World } from './world.ts'
 
 const zone = 'geo.example.org'
 /** With its defaults, gdnsd needs ten failed checks at intervals of 10 s. */
-const healthCheck = '{ plugin => http_status, interval => 5, timeout => 3, down_thresh => 3 }'
+const healthCheck = `{
+  plugin => http_status, url_path => ${data.path}, vhost => ${zone}
+  interval => 5, timeout => 3, down_thresh => 3
+}`
 
 const labelOf = ({ machine }: Host): string => `server${machine}`
 
@@ -35,15 +41,24 @@ export const geoDns: CdnKind = {
       ...servers.map(({ address }) => `any ${addressTtlS} A ${address}`),
     ]
     const nets = await world.write(servers[0]!, 'nets', netsFile(world.networks, servers))
+    const origin = servers[0]!
+    world.start(origin, process.execPath, join(import.meta.dirname, 'application-process.ts'))
+    const webServers = new Map<Host, Started>()
     // A server that fails its first check is down for the next twenty.
-    for (const host of servers) await servePage(world, host)
+    for (const host of servers) webServers.set(host, await serveSite(world, host, origin))
     for (const host of servers) {
       await world.write(host, `zones/${zone}`, `${records.join('\n')}\n`)
       await world.write(host, 'config', gdnsdConfig(host, servers, nets))
       await world.start(host, 'gdnsd', '-c', host.folder, 'start').printed(/DNS listeners started/)
     }
     await world.outside.setRecords(nameServers)
-    return { name: 'GeoDNS', site: `site.${zone}`, roundRobin: `any.${zone}`, servers }
+    return {
+      name: 'GeoDNS',
+      site: `site.${zone}`,
+      roundRobin: `any.${zone}`,
+      servers,
+      crash: host => killWorker(webServers.get(host)!),
+    }
   },
 }
 
@@ -93,9 +108,33 @@ function netsFile(networks: readonly CountryNetwork[], servers: readonly Host[])
     .join('')
 }
 
-async function servePage(world: World, host: Host): Promise<void> {
-  const { address } = host
-  const server = `server { listen ${address}:80; listen ${address}:443 ssl http2; return 200 "${page}"; }`
-  await startNginx(world, host, 'site', server)
-  await until(`nginx listens in ${host.city}`, 60_000, () => loadPage({ address, host: zone, path: '/' }))
+/** The server `origin` runs the application, and the others keep connections to it. */
+async function serveSite(world: World, host: Host, origin: Host): Promise<Started> {
+  const { address, folder } = host
+  const [scheme, upstream] = host === origin ? ['http', '127.0.0.1:8000'] : ['https', `${origin.address}:443`]
+  await world.write(host, download.path, randomBytes(download.bytes))
+  const nginx = await startNginx(
+    world,
+    host,
+    'site',
+    `upstream application { server ${upstream}; keepalive 64; }
+  proxy_http_version 1.1; proxy_set_header Connection "";
+  server {
+    listen ${address}:80; listen ${address}:443 ssl http2;
+    location / { return 200 "${page}"; }
+    location = ${data.path} { proxy_pass ${scheme}://application; }
+    location = ${download.path} { root ${folder}; }
+  }`,
+  )
+  await until(`nginx reaches the application from ${host.city}`, 60_000, async () => {
+    const { status } = await loadPage({ address, host: zone, path: data.path })
+    return status === 200 || undefined
+  })
+  return nginx
+}
+
+/** The master process keeps the sockets, and starts another worker. */
+async function killWorker({ child: { pid } }: Started): Promise<void> {
+  const worker = Number.parseInt(await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10)
+  process.kill(worker, 'SIGKILL')
 }

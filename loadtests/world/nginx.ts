@@ -1,17 +1,17 @@
 // Starts nginx on a host, with a certificate of its own.
 
-import { outputOf, ran } from '../../test/harness/processes.ts'
+import { outputOf, ran, type Started } from '../../test/harness/processes.ts'
 import type { Host, World } from './world.ts'
 
 /** The certificate is `<name>.crt` in the folder of the host, and is valid for `<name>.example.org`. */
-export async function startNginx(world: World, host: Host, name: string, http: string): Promise<void> {
+export async function startNginx(world: World, host: Host, name: string, http: string): Promise<Started> {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     kind => `${kind}_temp_path ${name}-${kind};`,
   )
   const config = await world.write(
     host,
     `${name}.conf`,
-    `user root; daemon off; master_process off; pid ${name}.pid; events {}
+    `user root; daemon off; pid ${name}.pid; events {}
 http {
   access_log off; ${temporary.join(' ')}
   ssl_protocols TLSv1.2 TLSv1.3; ssl_certificate ${name}.crt; ssl_certificate_key ${name}.key;
@@ -23,5 +23,5 @@ http {
   outputOf(
     await ran('openssl', ['req', '-x509', ...key, ...subject, '-out', `${name}.crt`], { cwd: host.folder }),
   )
-  world.start(host, 'nginx', '-p', host.folder, '-e', 'stderr', '-c', config)
+  return world.start(host, 'nginx', '-p', host.folder, '-e', 'stderr', '-c', config)
 }

@@ -11,6 +11,7 @@ import { until } from '../../test/harness/processes.ts'
 import { loadPage } from '../../test/harness/visitor.ts'
 import type { City } from './cities.ts'
 import { startNginx } from './nginx.ts'
+import { privateNetwork } from './private-network.ts'
 import type { Line, Row, Scene } from './row.ts'
 import type { Target, Visit } from './timed-visit.ts'
 import type { Host, World } from './world.ts'
@@ -47,7 +48,7 @@ export const oceanRow: Row = {
   edges: [originCity, ...nearestEdges.values()],
   visitors: [...nearestEdges.keys()],
   hosts: [{ role: 'origin', city: originCity }],
-  isPrivateOnly: true,
+  network: privateNetwork,
   note: `An origin in ${originCity}; visitors in ${[...nearestEdges.keys()].join(', ')}. All hosts use Reno.`,
   async measure(scene) {
     const waysOf = await setUp(scene)

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { dirname } from 'node:path'
 import { until } from '../../test/harness/processes.ts'
 import { loadPage } from '../../test/harness/visitor.ts'
+import { privateNetwork } from './private-network.ts'
 import type { Line, Row, Scene } from './row.ts'
 
 const [homeCity, nearCity, visitorCity] = ['Frankfurt', 'Singapore', 'Jakarta'] as const
@@ -26,7 +27,7 @@ export const placementRow: Row = {
   name: 'placement',
   edges: [homeCity, 'New York', nearCity],
   visitors: [visitorCity],
-  isPrivateOnly: true,
+  network: privateNetwork,
   note: `Five reads of D1 in ${homeCity}, for a visitor in ${visitorCity} at the edge in ${nearCity}.`,
   async measure(scene) {
     const { world, cdns, visitors } = scene

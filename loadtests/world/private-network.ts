@@ -1,10 +1,13 @@
 // A private network with default settings, set up by its commands. The edge in the first city is the sequencer.
 
+import assert from 'node:assert/strict'
 import { dirname, join } from 'node:path'
 import { invitationFor, resumePrivateEdge, runInxt, startPrivateEdge } from '../../test/harness/launcher.ts'
 import { outputOf, type Started, stopProcess } from '../../test/harness/processes.ts'
-import { type CdnKind, page } from './cdn.ts'
-import type { Host } from './world.ts'
+import { type Cdn, type CdnKind, page } from './cdn.ts'
+import type { City } from './cities.ts'
+import { joinAsService, type ServiceEdge } from './service-edge.ts'
+import type { Host, World } from './world.ts'
 
 const suffix = 'private.example.org'
 
@@ -13,40 +16,67 @@ export const privateNetwork: CdnKind = {
     ...cities.map(city => ({ role: 'private', city })),
     { role: 'private-owner', city: cities[0]! },
   ],
+  start: (world, cities, settings) => startNetwork(world, cities, settings),
+}
 
-  async start(world, cities, settings) {
-    const servers = cities.map(city => world.host('private', city))
-    const owner = world.host('private-owner', cities[0]!)
-    const launchOn = ({ inside, folder }: Host) => ({ inside, home: folder, cwd: world.folder })
-    const dataOf = ({ folder }: Host): string => join(folder, 'data')
-    const edges = new Map<Host, Started>()
-    const startEdge = async (host: Host, command: string): Promise<Started> => {
-      const set = [`domains.roots=${world.outside.root}`, ...settings]
-      const place = { address: host.address, data: dataOf(host) }
-      const edge = world.stack.use(await startPrivateEdge(command, { ...launchOn(host), ...place, set }))
-      edges.set(host, edge)
-      return edge
-    }
-    const inxt = async (...args: string[]): Promise<string> => outputOf(await runInxt(args, launchOn(owner)))
+/** The edge in `city`, which is not the first, runs under systemd and can `crash`. */
+export function privateNetworkWithService(city: City): CdnKind {
+  return {
+    ...privateNetwork,
+    start: (world, cities, settings) => startNetwork(world, cities, settings, city),
+  }
+}
 
-    const founder = await startEdge(servers[0]!, `network create --domain ${suffix} --authority local`)
-    const invitation = await invitationFor('edge', founder)
-    await Promise.all(servers.slice(1).map(host => startEdge(host, `edge join ${invitation}`)))
-    await inxt('network', 'join', await invitationFor('administrator', founder), '--as', 'owner')
-    for (const [{ address }, edge] of edges) {
-      const [glue, nameServer] = await edge.printed(new RegExp(`(\\S+\\.ns\\.\\S+) \\d+ IN A ${address}\\b`))
-      await world.outside.setRecords([`${suffix}. 86400 IN NS ${nameServer}`, glue])
-    }
-    await inxt('publish', dirname(await world.write(owner, 'site/index.html', page)), 'site', '--yes')
-    return {
-      name: 'INXT, private',
-      site: `site.${suffix}`,
-      servers,
-      inxt,
-      async restart(host) {
-        await stopProcess(edges.get(host)!.child, 'SIGTERM')
-        edges.set(host, world.stack.use(await resumePrivateEdge(dataOf(host), launchOn(host))))
-      },
-    }
-  },
+async function startNetwork(
+  world: World,
+  cities: readonly City[],
+  settings: readonly string[],
+  serviceCity?: City,
+): Promise<Cdn> {
+  const servers = cities.map(city => world.host('private', city))
+  const owner = world.host('private-owner', cities[0]!)
+  const launchOn = ({ inside, folder }: Host) => ({ inside, home: folder, cwd: world.folder })
+  const dataOf = ({ folder }: Host): string => join(folder, 'data')
+  const set = [`domains.roots=${world.outside.root}`, ...settings]
+  const edges = new Map<Host, Started>()
+  let service: ServiceEdge | undefined
+  const recordsOf = ({ address }: Host): RegExp => new RegExp(`(\\S+\\.ns\\.\\S+) \\d+ IN A ${address}\\b`)
+  /** Returns the glue record and its name, as the command prints them. */
+  const startEdge = async (host: Host, command: string): Promise<RegExpExecArray> => {
+    const place = { address: host.address, data: dataOf(host) }
+    const edge = world.stack.use(await startPrivateEdge(command, { ...launchOn(host), ...place, set }))
+    edges.set(host, edge)
+    world.logs.set(`${host.role}-${host.city}.log`, edge.output)
+    return await edge.printed(recordsOf(host))
+  }
+  const startService = async (host: Host): Promise<RegExpExecArray> => {
+    service = await joinAsService(world, host, invitation, set)
+    return recordsOf(host).exec(service.output) ?? assert.fail(service.output)
+  }
+  const inxt = async (...args: string[]): Promise<string> => outputOf(await runInxt(args, launchOn(owner)))
+
+  const first = await startEdge(servers[0]!, `network create --domain ${suffix} --authority local`)
+  const founder = edges.get(servers[0]!)!
+  const invitation = await invitationFor('edge', founder)
+  const joining = servers
+    .slice(1)
+    .map(host =>
+      host.city === serviceCity ? startService(host) : startEdge(host, `edge join ${invitation}`),
+    )
+  for (const [glue, nameServer] of [first, ...(await Promise.all(joining))])
+    await world.outside.setRecords([`${suffix}. 86400 IN NS ${nameServer}`, glue])
+  await inxt('network', 'join', await invitationFor('administrator', founder), '--as', 'owner')
+  await inxt('publish', dirname(await world.write(owner, 'site/index.html', page)), 'site', '--yes')
+  return {
+    name: 'INXT, private',
+    site: `site.${suffix}`,
+    servers,
+    owner,
+    inxt,
+    ...(service && { crash: service.crash }),
+    async restart(host) {
+      await stopProcess(edges.get(host)!.child, 'SIGTERM')
+      edges.set(host, world.stack.use(await resumePrivateEdge(dataOf(host), launchOn(host))))
+    },
+  }
 }

@@ -3,7 +3,7 @@
 import { type Cdn, type CdnKind, untilServed } from './cdn.ts'
 import type { City } from './cities.ts'
 import { startVisitors, type Visitors, visitorHostsIn } from './visitors.ts'
-import { type Geography, type HostPlan, openWorld, type World } from './world.ts'
+import type { HostPlan, World } from './world.ts'
 
 export interface Scene {
   readonly world: World
@@ -13,10 +13,10 @@ export interface Scene {
 }
 
 /** A line of the table. */
-export interface Line {
+export interface Line<Cell = number> {
   readonly label: string
   /** Figures by the heading of their column. */
-  readonly cells: Readonly<Record<string, number>>
+  readonly cells: Readonly<Record<string, Cell>>
   /** Printed only with `--details`. */
   readonly isDetail?: boolean
 }
@@ -27,28 +27,28 @@ export interface Row {
   readonly visitors: readonly City[]
   /** Further hosts, such as an origin, on which `measure` starts programs. */
   readonly hosts?: readonly HostPlan[]
-  /** Whether the row runs with a private network, whatever `--network` says. */
-  readonly isPrivateOnly?: boolean
+  /** The only network of the row, whatever `--network` says. */
+  readonly network?: CdnKind
   /** Limit of the resolvers' cache time. Default: none. */
   readonly cacheS?: number
   /** Sentences for the report. */
   readonly note: string
-  measure(scene: Scene): Promise<Line[]>
+  measure(scene: Scene): Promise<Line<number | string>[]>
+}
+
+export function hostsOf(row: Row, kinds: readonly CdnKind[]): HostPlan[] {
+  const servers = kinds.flatMap(kind => kind.hostsIn(row.edges))
+  return [...servers, ...row.visitors.flatMap(visitorHostsIn), ...(row.hosts ?? [])]
 }
 
 export async function setUpScene(
   row: Row,
-  geography: Geography,
+  world: World,
   kinds: readonly CdnKind[],
   settings: readonly string[],
-  stack: AsyncDisposableStack,
 ): Promise<Scene> {
-  const servers = kinds.flatMap(kind => kind.hostsIn(row.edges))
-  const hosts = [...servers, ...row.visitors.flatMap(visitorHostsIn), ...(row.hosts ?? [])]
-  const world = await openWorld(geography, hosts, stack)
   const cdns = await Promise.all(kinds.map(kind => kind.start(world, row.edges, settings)))
   for (const cdn of cdns) await untilServed(cdn)
-  const visitors: Visitors[] = []
-  for (const city of row.visitors) visitors.push(await startVisitors(world, city, row.cacheS))
+  const visitors = await Promise.all(row.visitors.map(city => startVisitors(world, city, row.cacheS)))
   return { world, cdns, visitors }
 }

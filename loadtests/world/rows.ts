@@ -1,13 +1,17 @@
 // The rows of `npm run load -- world`.
 
+import { edges, faultRows } from './faults.ts'
+import { fullDiskRow } from './full-disk.ts'
 import { oceanRow } from './ocean.ts'
-import { type Area, failoverRow, restartRow } from './outages.ts'
 import { placementRow } from './placement.ts'
+import { restartRow } from './restart.ts'
 import type { Row } from './row.ts'
 import { steeringRow } from './steering.ts'
 
-const edges = ['Frankfurt', 'New York', 'Singapore'] as const
-const asia: Area = { edges, edge: 'Singapore', visitors: ['Bangalore', 'Tokyo', 'Sydney'] }
+const asia = ['Bangalore', 'Tokyo', 'Sydney'] as const
+
+/** The rows of `--row faults`. */
+export const rowsOfFaults: readonly Row[] = [...faultRows, fullDiskRow]
 
 export const rows: readonly Row[] = [
   steeringRow('continents', 'three edges', edges, [
@@ -16,7 +20,7 @@ export const rows: readonly Row[] = [
     'Toronto',
     'Los Angeles',
     'Sao Paulo',
-    ...asia.visitors,
+    ...asia,
   ]),
   // On the globe, Sao Paulo is nearest to Johannesburg, and Frankfurt to Dubai. By cable, they are not.
   steeringRow(
@@ -25,8 +29,8 @@ export const rows: readonly Row[] = [
     [...edges, 'Sao Paulo'],
     ['Stockholm', 'Chicago', 'Lima', 'Johannesburg', 'Nairobi', 'Dubai', 'Seoul', 'Jakarta'],
   ),
-  failoverRow(asia),
-  restartRow(asia),
+  ...rowsOfFaults,
+  restartRow(edges, 'Singapore', asia),
   oceanRow,
   placementRow,
 ]

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { delay } from '../../base/io/clock.ts'
-import { page } from './cdn.ts'
+import { home } from './cdn.ts'
 import type { City } from './cities.ts'
 import { mean } from './mean.ts'
 import type { Line, Row, Scene } from './row.ts'
@@ -81,8 +81,8 @@ async function sampleOnce(
     const addresses = await run('lookUp', from, resolver.address, site)
     assert.ok(addresses.length > 0, `${site} has no address in ${city}`)
     if (isLoading) {
-      const body = await run('load', from, addresses, site)
-      assert.equal(body, page, `${site} failed in ${city}, at ${addresses.join(', ')}`)
+      const failure = await run('tryVisit', from, addresses, site, home, 15_000)
+      assert.ok(!failure, `${site} failed in ${city}, at ${addresses.join(', ')}: ${failure}`)
     }
     return sampleOf(column, mean(addresses.map(msTo)))
   }

@@ -1,6 +1,15 @@
 // The program on the host of a city's visitors. It runs the tasks that visitors.ts sends over the IPC channel.
 
-import { loadPage, NoConnection, stubResolver } from '../../test/harness/visitor.ts'
+import {
+  loadPage,
+  NoConnection,
+  type Page,
+  type PageRequest,
+  pageText,
+  resolveAt,
+  stubResolver,
+} from '../../test/harness/visitor.ts'
+import type { Resource } from './cdn.ts'
 import { timedVisit } from './timed-visit.ts'
 
 /** `from` is one of the host's addresses. */
@@ -15,20 +24,43 @@ const tasks = {
     return stub.resolve4(name).catch(() => [])
   },
 
-  /** Returns the home page. Like a browser, it begins with any address, and takes the next if it cannot connect. */
-  async load(from: string, addresses: readonly string[], host: string): Promise<string | undefined> {
-    const first = Math.floor(Math.random() * addresses.length)
-    const options = { localAddress: from, connectMs: 5000, timeout: 10_000, rejectUnauthorized: false }
-    for (const address of [...addresses.slice(first), ...addresses.slice(0, first)]) {
-      try {
-        const { status, body } = await loadPage({ ...options, scheme: 'https', address, host, path: '/' })
-        return status === 200 ? `${body}` : undefined
-      } catch (error) {
-        if (!(error instanceof NoConnection)) return undefined
-      }
+  /** Returns the addresses that an authoritative server gives. */
+  askServer: async (server: string, name: string) => (await resolveAt(server, name, 53, 2000)).addresses,
+
+  /** Returns why the visit failed, if it did. */
+  async tryVisit(
+    from: string,
+    addresses: readonly string[],
+    host: string,
+    { path, bytes }: Resource,
+    timeoutMs: number,
+  ): Promise<string | undefined> {
+    const signal = AbortSignal.timeout(timeoutMs)
+    try {
+      const page = await loadFromAny(addresses, { localAddress: from, host, path, signal })
+      return page.status === 200 && page.body.length === bytes ? undefined : pageText(page)
+    } catch (error) {
+      return signal.aborted ? 'timeout' : (error as Error).message
     }
-    return undefined
   },
+}
+
+/** Like a browser, begins with any address, and takes the next if it cannot connect. */
+async function loadFromAny(
+  addresses: readonly string[],
+  request: Omit<PageRequest, 'address'>,
+): Promise<Page> {
+  if (addresses.length === 0) throw new Error('no address')
+  const address = addresses[Math.floor(Math.random() * addresses.length)]!
+  const others = addresses.filter(other => other !== address)
+  const options = {
+    scheme: 'https',
+    rejectUnauthorized: false,
+    ...(others.length > 0 && { connectMs: 5000 }),
+  } as const
+  return await loadPage({ ...request, ...options, address }).catch(error =>
+    error instanceof NoConnection ? loadFromAny(others, request) : Promise.reject(error),
+  )
 }
 
 export type Tasks = typeof tasks

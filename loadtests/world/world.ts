@@ -47,16 +47,20 @@ export interface World extends Geography {
   readonly folder: string
   /** Ends before the bed. */
   readonly stack: AsyncDisposableStack
+  /** Texts for `--logs`, by file name. */
+  readonly logs: Map<string, () => string | Promise<string>>
   inside(machine: number): readonly string[]
   host(role: string, city: City): Host
   /** Returns the round trip with both access links. */
   roundTripMs(from: Host, address: string): number
   /** Writes a file into the folder of the host, and returns its path. */
-  write(host: Host, name: string, text: string): Promise<string>
+  write(host: Host, name: string, content: string | Buffer): Promise<string>
   /** Starts a program that ends with the world. */
   start(host: Host, ...command: string[]): Started
   /** Kills all processes of the host. The kernel then refuses connections. */
   kill(host: Host): void
+  /** Drops all packets between the host and the others, or passes them again. */
+  setSilent(host: Host, isSilent: boolean): Promise<void>
 }
 
 export async function openWorld(
@@ -91,28 +95,35 @@ export async function openWorld(
   }
   const find = (what: string, isWanted: (host: Host) => boolean): Host =>
     hosts.find(isWanted) ?? assert.fail(`the world has no host ${what}`)
+  const silent = new Set<number>()
   return {
     ...geography,
     bed,
     outside,
     folder,
     stack,
+    logs: new Map(),
     inside,
     host: (role, city) => find(`${role} in ${city}`, host => host.role === role && host.city === city),
     roundTripMs(from, address) {
       const to = find(`at ${address}`, host => host.addresses.includes(address))
       return roundTrips.between(from.city, to.city) + (from.link?.rttMs ?? 0) + (to.link?.rttMs ?? 0)
     },
-    async write(host, name, text) {
+    async write(host, name, content) {
       const path = join(host.folder, name)
       await mkdir(dirname(path), { recursive: true })
-      await writeFile(path, text)
+      await writeFile(path, content)
       return path
     },
     start: (host, ...command) =>
       stack.use(startProcess([...host.inside, ...command], { cwd: folder, stopSignal: 'SIGKILL' })),
     kill(host) {
       for (const pid of bed.processes(host.machine)) process.kill(pid, 'SIGKILL')
+    },
+    setSilent({ machine }, isSilent) {
+      if (isSilent) silent.add(machine)
+      else silent.delete(machine)
+      return bed.partition(Array.from(silent, one => [one]))
     },
   }
 }
