@@ -190,6 +190,10 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     await endpoint.setState('working')
     await soon('DNS names the edge again', isNamed)
     await assertServes('later', 'third', root)
+    // The edge returns to DNS when it has the names, and denies others only when it has the newest block too.
+    await soon('the edge denies names again', async () =>
+      /NXDOMAIN/.test((await digAt(edge, 'nobody.inxt')).stdout),
+    )
     await assertUnknown('nobody', /NXDOMAIN/, 404)
   })
 })
