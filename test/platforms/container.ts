@@ -65,8 +65,8 @@ export async function bootMachine(
   const start = hasContainers
     ? ['--capability=all', '--', 'sh', '-c', containerInit]
     : ['--boot', '--', 'systemd.unit=basic.target']
-  const group = hasContainers ? makeControlGroup(`inxt-machine-${randomBytes(4).toString('hex')}`) : undefined
-  const enter = (group?.folders ?? []).map(folder => `echo $$ >${folder}/cgroup.procs; `).join('')
+  const group = makeControlGroup(`inxt-machine-${randomBytes(4).toString('hex')}`)
+  const enter = group.folders.map(folder => `echo $$ >${folder}/cgroup.procs; `).join('')
   const words = [
     '-c',
     `${enter}exec systemd-nspawn "$@"`,
@@ -81,6 +81,8 @@ export async function bootMachine(
   const env = {
     ...process.env,
     ...(hasContainers && { SYSTEMD_SECCOMP: '0', SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'yes' }),
+    // With control groups of version 1, systemd in a container can miss the end of a crashed service's last process.
+    ...(!hasContainers && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }),
   }
   const child = spawn('sh', words, { stdio: 'ignore', env })
   const ended = once(child, 'exit')
@@ -111,7 +113,7 @@ export async function bootMachine(
     async shutDown() {
       child.kill('SIGTERM')
       await ended
-      await group?.[Symbol.asyncDispose]()
+      await group[Symbol.asyncDispose]()
     },
     async kill() {
       process.kill(Number(await findInit()), 'SIGKILL')
@@ -126,7 +128,7 @@ export async function bootMachine(
     await until('systemd runs', 60_000, () => machine.run('systemctl is-active basic.target'))
   } catch (error) {
     child.kill('SIGKILL')
-    await group?.[Symbol.asyncDispose]()
+    await group[Symbol.asyncDispose]()
     throw error
   }
   return machine
