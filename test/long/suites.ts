@@ -272,7 +272,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-restart': {
     summary: 'restarts, crashes and an upgrade under systemd refuse no request',
     ...platform('restart'),
-    usualS: 100,
+    usualS: 150,
     covers: [...archive, ...everyEdge],
     debian: ['systemd-container'],
   },
