@@ -142,16 +142,27 @@ test('the relay reads nothing, and another one takes over when it stops', async 
 
 test("checks keep a working circuit, and leave room for libp2p's own ping", async () => {
   await using edges = new TestEdges()
-  const livePeers = mock.fn(() => [...edges.addresses.keys()])
-  const { a, b, cut } = await openNetwork(edges, { isPrivate: true, livePeers })
+  const { a, b, cut } = await openNetwork(edges, { isPrivate: true })
   await cut()
   await doubtUntil(a, b, 'a circuit is open', () => a.channel.routes.broken().size > 0)
   const circuit = a.host.node.getConnections().find(({ remotePeer }) => `${remotePeer}` === b.peer)!
   // libp2p allows one such stream, and aborts the connection if its monitor cannot open it.
   const ping = await circuit.newStream('/ipfs/ping/1.0.0')
-  const before = livePeers.mock.callCount()
-  await doubtUntil(a, b, 'checks are over', () => livePeers.mock.callCount() > before + 3)
+  const pings = mock.method(circuit, 'newStream').mock
+  await doubtUntil(a, b, 'a second check begins', () => pings.callCount() > 1 || circuit.status !== 'open')
   assert.deepEqual([circuit.status, ping.status], ['open', 'open'])
+})
+
+test('after an outage without a relay, requests do not wait for the old connection', async () => {
+  await using edges = new TestEdges()
+  const { a, b, each, cut } = await openNetwork(edges, {}, 0)
+  const requests = requestsOf(a)
+  requestsOf(b)
+  await requests.ask(b.peer, utf8('before'))
+  await cut()
+  await assert.rejects(requests.ask(b.peer, utf8('lost')), /connection to the peer was closed/)
+  await each(route => route.open())
+  assert.equal(fromUtf8(await requests.ask(b.peer, utf8('after'))), 'after')
 })
 
 for (const [name, fault] of [
