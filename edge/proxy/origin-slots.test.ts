@@ -52,7 +52,7 @@ async function pagesIn(traffic: Traffic, ms: number): Promise<number> {
   return traffic.origin.pages - before
 }
 
-describe('beside a scraper, a visitor waits at most three times as long as alone', () => {
+describe('once a scraper has spent its allowance, a visitor waits at most three times as long as alone', () => {
   for (const workers of [1, 2, 5, 50])
     for (const pageMs of [20, 500, 2000])
       test(`${workers} workers, pages of ${pageMs} ms`, async () => {
@@ -124,6 +124,39 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
     pageMs = 500
     assertAtMost(await longestWait(traffic, 500, 60), 3)
   })
+})
+
+test('a new scraper delays a visitor by its allowance at most', async () => {
+  for (const workers of [1, 5, 50]) {
+    const traffic = scraped({ workers, pageMs: 500, threads: 2 })
+    const waitMs = await traffic.run(traffic.visit({ client: visitor, path: '/mine' }))
+    assertAtMost(waitMs, 500 * Math.ceil(110 / workers))
+  }
+})
+
+describe('beside a crawler that pauses between batches, the median visitor waits at most three times as long', () => {
+  for (const batch of [30, 100, 300])
+    for (const pauseMs of [1100, 2000])
+      for (const hasListing of [false, true])
+        test(`${batch} pages, ${pauseMs} ms${hasListing ? ', and one quick page' : ''}`, async () => {
+          const traffic = new Traffic({ workers: 5, pageMs: 500, threads: 2 })
+          const page = () => traffic.visit({ client: scraper, path: `/${traffic.random().toString(36)}` })
+          const crawl = async (): Promise<never> => {
+            for (;;) {
+              await Promise.all(Array.from({ length: batch }, page))
+              await traffic.pass(pauseMs)
+              if (hasListing) await page()
+            }
+          }
+          void crawl()
+          await traffic.run(traffic.pass(60_000))
+          const waits: number[] = []
+          for (let i = 0; i < 41; i++) {
+            waits.push(await traffic.run(traffic.visit({ client: visitor, path: '/mine' })))
+            await traffic.run(traffic.pass(6000 * traffic.random()))
+          }
+          assertAtMost(waits.sort((a, b) => a - b)[20]!, 3 * 500)
+        })
 })
 
 describe('one busy client keeps its throughput', () => {

@@ -2,7 +2,8 @@
 //
 // An origin serves its own queue in order, so whoever fills that queue makes everybody wait. The edge therefore keeps
 // the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.
-// Beyond that, each client has an *allowance* of one page's worth of requests, which returns when that page has loaded.
+// Beyond that, each client has an *allowance* of one page's worth of requests, which returns when that page has loaded,
+// or at the origin's pace if the page was slow.
 // A limit that the owner has stated replaces these rules, and counts each request until its response has ended.
 //
 // A request is *held* if it stays unanswered although it cannot be in a queue. Such a long poll leaves the window.
@@ -37,7 +38,7 @@ const browserRequests = 6
 const greedyFrom = 32
 /** One page's worth: a browser opens at most this many streams on its connection of HTTP/2. */
 const allowance = 100
-/** A client whose page took this long gets its allowance back only after a pause of the same length. */
+/** A client whose page took this long gets its allowance back only while it pauses, in steps of this length. */
 const slowPageMs = 1000
 /** The origin may still work on an aborted request, so each adds to its client's backlog for a while. */
 const abort = { weight: 4, countsMs: 3000 }
@@ -58,6 +59,7 @@ const count = {
   slow: 4,
   modestWaiting: 5,
   spent: 6,
+  refilling: 7,
 } as const
 /** Distance between the key of a client and that of its second lane, for requests that pass its backlog. */
 const lanesApart = 8
@@ -123,6 +125,8 @@ export class OriginSlots {
   readonly #window: OriginWindow
   /** Short polls would inflate the other window, and starve in it beside a scraper. */
   readonly #slowWindow: OriginWindow
+  /** Load after the latest request on an allowance, and so that of its whole burst. */
+  #burstLoad = 0
   #lastClient = ''
   #lastLane: number
 
@@ -182,7 +186,7 @@ export class OriginSlots {
 
   /** Notes that the client has left before the response. */
   noteAbort(slot: OriginSlot): void {
-    const expired = (): void => this.#restoreAllowance(slot, 0)
+    const expired = (): void => this.#restoreAllowance(slot)
     this.#addFor(abort.countsMs, slot.lane + count.backlog, abort.weight, expired)
   }
 
@@ -240,17 +244,19 @@ export class OriginSlots {
     if (!this.#counts.addUnowned(key, 1)) return false
     slot.isOfAllowance = slot.isWatched = true
     this.#pass(slot)
+    this.#burstLoad = slot.load
     return true
   }
 
   /** A scraper never finishes its page. One request may stay open, such as a long poll. */
-  #restoreAllowance(slot: OriginSlot, pageMs: number): void {
-    const key = slot.lane + count.spent
-    this.#counts.atomically(() => {
-      const spent = this.#counts.get(key)
-      if (spent === 0 || this.#openOf(slot) > 1) return
-      if (pageMs < slowPageMs) this.#counts.addUnowned(key, -spent)
-      else this.#options.after(slowPageMs, () => this.#restoreAllowance(slot, 0))
+  #restoreAllowance(slot: OriginSlot, amount = allowance, isNow = true): void {
+    const counts = this.#counts
+    const { lane } = slot
+    counts.atomically(() => {
+      if (this.#openOf(slot) > 1 || counts.get(lane + count.refilling) > 0) return
+      if (isNow) counts.addUnowned(lane + count.spent, -amount)
+      if (counts.get(lane + count.spent) > 0)
+        this.#addFor(slowPageMs, lane + count.refilling, 1, () => this.#restoreAllowance(slot, amount))
     })
   }
 
@@ -393,8 +399,13 @@ export class OriginSlots {
     if (amount > 0) return
     this.#queue.wake(slot.lane)
     // While an origin hangs, a scraper's requests are held too.
-    if (!slot.isHeld && this.#counts.get(slot.lane + count.spent) > 0)
-      this.#restoreAllowance(slot, this.#options.now() - slot.arrivedAt)
+    if (slot.isHeld || this.#counts.get(slot.lane + count.spent) === 0) return
+    const now = this.#options.now()
+    // The origin's pace is its load divided by its latency (Little's law).
+    const load = Math.max(slot.load, slot.isOfAllowance ? this.#burstLoad : 0)
+    const served = (load * slowPageMs) / Math.max(1, now - slot.sentAt)
+    if (now - slot.arrivedAt < slowPageMs) this.#restoreAllowance(slot)
+    else this.#restoreAllowance(slot, Math.ceil(served), false)
   }
 
   #hold(slot: OriginSlot, amount: 1 | -1): void {
