@@ -1,6 +1,6 @@
 // The copies from which an edge answers reads with `cacheTtl`.
 //
-// A copy lasts for a second at any edge. A member of the store finds every write in its log, so its copies last until
+// A copy lasts for `cacheTtl`. A member of the store finds every write in its log, so its copies end a second after
 // their key changes. It then reads the key again before anybody asks, and meanwhile answers with the former value.
 
 import { boundedCache } from '../../base/cache-bound.ts'
@@ -23,7 +23,9 @@ interface Cursor {
 interface Copy {
   readonly askedAt: number
   readonly found: Promise<Found>
-  /** Undefined if this edge does not learn of the key's changes. */
+  /** Whether this edge was a member of the store, and so learns of the key's changes. */
+  readonly isWatched: boolean
+  /** Undefined at other edges, and after a change. */
   cursor: Cursor | undefined
   /** Until then, a change causes another read. */
   wantedUntil: number
@@ -87,10 +89,10 @@ export class KeyCopies {
     }
   }
 
-  #isUsable(space: string, { askedAt, cursor, result }: Copy, cacheMs: number): boolean {
+  #isUsable(space: string, { askedAt, isWatched, cursor, result }: Copy, cacheMs: number): boolean {
     const ageMs = this.#options.now() - askedAt
     if (ageMs < copyMs) return true
-    if (cursor === undefined || cursor !== this.#cursors.get(space) || ageMs >= cacheMs) return false
+    if (ageMs >= cacheMs || cursor !== this.#cursorOf(space) || (isWatched && !cursor)) return false
     return result !== undefined && this.#options.date() < result.expiresAt
   }
 
@@ -113,7 +115,7 @@ export class KeyCopies {
     // The cursor comes first, so that a write during the read is noticed.
     const cursor = this.#cursorOf(space)
     const found = this.#options.read(space, key).then(result => result.found)
-    const copy: Copy = { askedAt: this.#options.now(), found, cursor, wantedUntil }
+    const copy: Copy = { askedAt: this.#options.now(), found, isWatched: !!cursor, cursor, wantedUntil }
     this.#copies.set(id, copy)
     const keep = (value: Found): void => {
       if (this.#copies.get(id) !== copy) return

@@ -53,7 +53,7 @@ async function openFollower() {
   return { state, log, setGeneration, append, receive, keys: keysOf('site') }
 }
 
-test('a copy lasts until its key changes or expires, or cacheTtl ends, and otherwise a second', async () => {
+test('a copy lasts until its key changes or expires, or cacheTtl ends', async () => {
   type Follower = Awaited<ReturnType<typeof openFollower>>
   type Step = (follower: Follower) => unknown
   const set =
@@ -75,8 +75,10 @@ test('a copy lasts until its key changes or expires, or cacheTtl ends, and other
     ['a replaced entry', nothing, ({ log }) => log.write(1, [{ ...change('PING'), epoch: 2 }]), 1000, 2],
     ['a recovered store', nothing, ({ setGeneration }) => setGeneration(2), 1000, 2],
     ['no longer a member', nothing, set({ isMember: false }), 1000, 2],
-    ['no member, within a second', set({ isMember: false }), nothing, 999, 1],
-    ['no member', set({ isMember: false }), nothing, 1000, 2],
+    ['no member', set({ isMember: false }), nothing, cacheMs - 1, 1],
+    ['no member, after cacheTtl', set({ isMember: false }), nothing, cacheMs, 2],
+    ['no member, after the expiry', set({ isMember: false, expiresAt: 5000 }), nothing, 5000, 2],
+    ['a new member', set({ isMember: false }), set({ isMember: true }), 1000, 2],
     ['before the expiry', set({ expiresAt: 5000 }), nothing, 4999, 1],
     ['the expiry', set({ expiresAt: 5000 }), nothing, 5000, 2],
     ['an unknown expiry', set({ expiresAt: undefined }), nothing, 1000, 2],
@@ -125,9 +127,17 @@ test('an edge reads its own write at once, and stops reading a key that nobody w
   assert.equal(state.reads, 2)
 })
 
-test('every edge sees a write and an expiry, and a member that is cut off answers from its copy', async () => {
+test('an edge that is no member reads its own write at once', async () => {
+  const { state, keys } = await openFollower()
+  state.isMember = false
+  await textAt(keys, 'key')
+  await keys.put('key', utf8('own'), { metadata: undefined, expiresAt: undefined })
+  assert.equal(await textAt(keys, 'key'), 'own')
+})
+
+test('every member sees a write and an expiry, and one that is cut off answers from its copy', async () => {
   await using stack = new AsyncDisposableStack()
-  const edges = await openTestStores(stack, { edges: 4, settings: { 'redis.engine': 'off' } })
+  const edges = await openTestStores(stack, { edges: 3, settings: { 'redis.engine': 'off' } })
   const all = edges.map(({ keysOf }) => keysOf('site'))
   const untilAll = (key: string, text: string | undefined) =>
     eventually(`${key} is ${text}`, async () => {
