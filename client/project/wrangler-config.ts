@@ -202,7 +202,9 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
 /** Returns the content of `_functions.json`. */
 export function functionOptionsOf(config: Wrangler | undefined) {
   const placement = config?.['placement']
-  const isPlaced = !isEmpty(placement) && v.is(knownPlacement, placement) && placement.mode !== 'off'
+  const isSmart = v.is(knownPlacement, placement) && placement.mode === 'smart'
+  // These name a server elsewhere, which may be far from the home edge.
+  const isPlaced = isSmart && !['region', 'host', 'hostname'].some(key => key in placement)
   return {
     ...(isPlaced && { $schema: placementSchema }),
     compatibilityDate: config?.compatibility_date,

@@ -55,10 +55,8 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
     'edges keep the log as it is, and `inxt logs` shows it',
   ),
   ...noted('cache', 'the Worker runs for every request, and can use the Cache API'),
-  ...noted(
-    'placement.hint placement.region placement.host placement.hostname',
-    "with `placement`, the Worker runs at the site's home edge",
-  ),
+  ...noted('placement.hint', "with `placement`, the Worker runs at the site's home edge"),
+  ...noted('placement.region placement.host placement.hostname', "the Worker runs at the visitor's edge"),
   ...noted('migrations', 'edges have no Durable Objects'),
   ...noted('previews.*', 'previews have the settings of the site, with data of their own'),
   ...guard('d1_databases.jurisdiction compliance_region', 'Remove the key if any edge may store the data.'),

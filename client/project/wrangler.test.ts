@@ -50,11 +50,12 @@ test("every key of Wrangler's schema is applied, harmless or named", async () =>
   }
 })
 
-test('every form of placement but "off" is marked in a key that release 0.8.0 ignores', async t => {
+test('only smart placement moves a Worker to the home edge, and an external server gets a note', async t => {
   const rows = [
     [{ mode: 'smart' }, true, false],
-    [{ region: 'aws:us-east-1' }, true, true],
-    [{ mode: 'targeted', host: 'db.example:5432' }, true, true],
+    [{ region: 'aws:us-east-1' }, false, true],
+    [{ mode: 'targeted', host: 'db.example:5432' }, false, true],
+    [{ mode: 'smart', hostname: 'api.example' }, false, true],
     [{ mode: 'off' }, false, false],
     [{}, false, false],
   ] as const
@@ -62,7 +63,7 @@ test('every form of placement but "off" is marked in a key that release 0.8.0 ig
     const site = await (await projectOf(t, worker({ placement }))).site()
     const { $schema, placement: key } = optionsOf(site)
     assert.deepEqual(
-      [$schema, key, site.notes.some(note => note.includes('home edge'))],
+      [$schema, key, site.notes.some(note => note.includes("visitor's edge"))],
       [isPlaced ? 'inxt:placement' : undefined, undefined, isNoted],
     )
   }

@@ -133,6 +133,7 @@ const concurrentMax = 8
 const listedMax = 100
 /** Less waiting in all says nothing about a site. */
 const waitedMinMs = 1000
+const movedMin = 20
 export const statisticsDaysMax = 400
 
 /** Returns the traffic of each site, as its edges counted it. Faults: input/invalid, access/denied, net/*. */
@@ -238,6 +239,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     notes: [
       ...onAssets,
       ...placementNotes(all),
+      ...needlessPlacementNotes(all),
       ...(hidesPaths
         ? ['Paths may be private links, so they are shown only with the right to read logs.']
         : []),
@@ -315,6 +317,18 @@ function placementNotes(usage: Usage): string[] {
     'The functions spend most of their time waiting for a distant store. To run them at the edge that leads it, add ' +
       `"placement": { "mode": "smart" } to the Wrangler file, or "$schema": "${placementSchema}" to your own ` +
       `${optionsFile}, and publish again.`,
+  ]
+}
+
+/** A moved request crosses to the home edge once, which pays from one query on. Considers the functions' last day. */
+function needlessPlacementNotes(usage: Usage): string[] {
+  const lastDay = [...sumsOf(usage, 'function-ms', (_, day) => day).keys()].sort().at(-1)
+  const sums = sumsOf(usage, '', (unit, day) => (day === lastDay ? unit : ''))
+  const [moved = 0, placed = 0, calls = 0] = ['moved', 'placed', 'store-calls'].map(unit => sums.get(unit))
+  if (moved < movedMin || calls >= placed / 2) return []
+  return [
+    'Most calls of the functions use no store, so the way to the home edge only costs time. Remove `placement` from ' +
+      `the Wrangler file, or "$schema" from your own ${optionsFile}, and publish again.`,
   ]
 }
 

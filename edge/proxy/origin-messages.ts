@@ -46,6 +46,8 @@ export interface OriginRequest {
   readonly visit?: Visit | undefined
   /** Set at the home edge of a site: what the visitor's edge would put into `request.cf`. */
   readonly nearEdge?: { readonly address: string; readonly country: string | undefined }
+  /** Set at the home edge of a site: the fields that the caller of a service binding has chosen. */
+  readonly callFields?: readonly Field[] | undefined
   /** Can be created on first use: copy a request with `withChanges`. */
   readonly signal: AbortSignal
   /** Receives interim responses except 100 and 101. */

@@ -29,7 +29,7 @@ import { askShield, processing, relayedMethods } from './shield.ts'
 
 type Call = FunctionVersion &
   OriginRequest['nearEdge'] &
-  Pick<OriginRequest, 'visit'> & { readonly route: string }
+  Pick<OriginRequest, 'visit' | 'callFields'> & { readonly route: string; readonly calledRoot?: string }
 
 /** Precedes the call, as JSON in base64. */
 const callMark = 'function '
@@ -42,7 +42,9 @@ export const isPlaced = ({ fields }: Pick<IngressRequest, 'fields'>): boolean =>
 export async function runAtHome(home: Origin, call: Call, request: OriginRequest) {
   const { method, upgrade, body, visit } = request
   if (!relayedMethods.test(method) || (upgrade && body) || isGrpc(request.fields)) return { unsent: body }
-  const mark = callMark + Buffer.from(JSON.stringify({ ...call, visit })).toString('base64')
+  // An edge that would ignore `callFields` finds another version, and declines.
+  const version = call.callFields && { root: '', calledRoot: call.root }
+  const mark = callMark + Buffer.from(JSON.stringify({ ...call, ...version, visit })).toString('base64')
   const outcome = await askShield(
     home,
     request,
@@ -67,10 +69,10 @@ async function runHere(service: SiteFunctions, context: RequestContext) {
   const { request } = context
   const site = required(context, 'site')
   const text = fieldValue(request.fields, shieldField)!.slice(callMark.length)
-  const { root, isPreview, route, visit, address, country }: Call = JSON.parse(
+  const { root, calledRoot, isPreview, route, visit, callFields, address, country }: Call = JSON.parse(
     `${Buffer.from(text, 'base64')}`,
   )
-  const isSame = root === site.root && Boolean(isPreview) === Boolean(site.isPreview)
+  const isSame = (calledRoot ?? root) === site.root && Boolean(isPreview) === Boolean(site.isPreview)
   if (!isSame || !(await service.find(site, request))) return emptyResponse(409, [])
   const received = await originRequest(context, { name: '' })
   // The other edge can take a large body back until the function's process reads it.
@@ -82,6 +84,7 @@ async function runHere(service: SiteFunctions, context: RequestContext) {
     fields: endToEnd(request.fields, name => isNamed(name, shieldField)),
     body: received.body && accepted(received.body),
     visit,
+    callFields,
     nearEdge: { address, country },
   })
   try {

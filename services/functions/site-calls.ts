@@ -100,9 +100,9 @@ export class SiteCalls {
   }
 }
 
-export function withCallFields(fields: readonly Field[], call: Call): Field[] {
-  const isReplaced = (name: string): boolean => call.fields.some(([own]) => own === name.toLowerCase())
-  return [...fields.filter(([name]) => !isReplaced(name)), ...call.fields]
+export function withCallFields(fields: readonly Field[], added: Call['fields']): Field[] {
+  const isReplaced = (name: string): boolean => added.some(([own]) => own === name.toLowerCase())
+  return [...fields.filter(([name]) => !isReplaced(name)), ...added]
 }
 
 const limited = (what: string): Fault =>

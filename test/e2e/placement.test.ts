@@ -140,6 +140,25 @@ describe('a Worker with placement', { skip: toolsMissing('bwrap') }, () => {
     assert.notEqual(await oneProcessOf('placed-by-hand.inxt'), home)
   })
 
+  test('is moved for a service binding too, and sees the URL of its caller', async () => {
+    const folder = join(shared.folder, 'front')
+    await writeFiles(folder, {
+      '_functions.json': { services: { BACK: { site: 'placed' } } },
+      '_worker.js': `export default {
+        fetch: (request, env) => env.BACK.fetch('http://back.example' + new URL(request.url).pathname, request),
+      }`,
+    })
+    await publishFolder({ folder, name: 'front', network: shared.network })
+    const more = { host: 'front.inxt', localAddress: '127.0.0.9' }
+    assert.equal(await oneProcessOf(more.host), home)
+    for (const { body } of await atAll('/a', more)) {
+      const { url, fields } = JSON.parse(`${body}`)
+      assert.deepEqual([url, fields['cf-connecting-ip']], ['http://back.example/a', '127.0.0.9'])
+    }
+    for (const page of await atAll('/echo', { ...more, method: 'POST', body: 'form' }))
+      assert.deepEqual([page.headers['x-process'], `${page.body}`], [home, 'form'])
+  })
+
   test('is counted once', async () => {
     const counts = async (): Promise<number[]> => {
       const [found] = await readStatistics({ network: shared.network, sites: ['placed'], days: 2 })

@@ -161,6 +161,27 @@ test('advises placement if functions mostly wait for a distant store, until the 
   }
 })
 
+test('advises against placement if most calls use no store, until a day without it', async t => {
+  const rows = (day: string, amounts: Record<string, number>) =>
+    Object.entries({ 'function-ms': 90, ...amounts }).flatMap(
+      ([unit, amount]) => lie(unit, amount, day).usage,
+    )
+  const moved = { placed: 100, moved: 60 }
+  const cases = [
+    [rows('2026-12-23', moved), true],
+    [rows('2026-12-22', { ...moved, 'store-calls': 49 }), true],
+    [rows('2026-12-23', { ...moved, 'store-calls': 100 }), false],
+    [rows('2026-12-23', { placed: 100 }), false],
+    [rows('2026-12-23', { placed: 5, moved: 5 }), false],
+    [[...rows('2026-12-22', moved), ...rows('2026-12-23', {})], false],
+  ] as const
+  for (const [usage, isAdvised] of cases) {
+    const edges = [await openEdge(t, lying({ usage }))]
+    const { notes } = await siteStatistics({ wallet: signing(owner), edges, name: 'mysite', days: 3, now })
+    assert.equal(notes.join().includes('Remove `placement`'), isAdvised, JSON.stringify(usage))
+  }
+})
+
 test('shows the edges of each country with shares and round trips, also beside an edge of 0.8.0', async t => {
   const rows = (day: string, countries: Record<string, number>) =>
     Object.entries(countries).flatMap(([code, amount]) => lie(`requests-${code}`, amount, day).usage)

@@ -40,6 +40,8 @@ export interface FunctionUsage {
     | 'function-ms'
     | 'distant-store-ms'
     | 'placed'
+    | 'moved'
+    | 'store-calls'
   readonly amount: number
 }
 
@@ -120,17 +122,24 @@ export class FunctionRequests {
     if (table?.problem !== undefined) throw new Fault('function/failed', table.problem)
     const call = calls?.find(label, request.fields)
     const mustStay = isOnlyHere || request.nearEdge !== undefined
-    // Only this edge knows what a call of a service binding stands for.
-    const home = table?.isPlaced && !mustStay && !call && (await shieldOf?.(label, '', true, 'function'))
+    const callFields = call?.fields ?? request.callFields
+    // A call of the caller's own version may be for one that the host no longer names.
+    const home =
+      table?.isPlaced && !mustStay && !call?.isOwn && (await shieldOf?.(label, '', true, 'function'))
     if (home) {
-      const outcome = await runAtHome(home, { ...site, route, ...this.#nearEdgeOf(request) }, request)
+      const outcome = await runAtHome(
+        home,
+        { ...site, route, callFields, ...this.#nearEdgeOf(request) },
+        request,
+      )
       if (!('unsent' in outcome)) return outcome
       request = withChanges(request, { body: outcome.unsent })
     }
     if (table?.isPlaced && !site.isPreview) use({ site: label, unit: 'placed', amount: 1 })
+    if (request.nearEdge && !site.isPreview) use({ site: label, unit: 'moved', amount: 1 })
     const own = this.#fieldsOf(request, route)
     if (request.visit) own.push([visitField, visitToken(this.#sources.visitKey, site, request.visit)])
-    const fields = call === undefined ? own : withCallFields(own, call)
+    const fields = callFields === undefined ? own : withCallFields(own, callFields)
     const delaysBefore = storeDelays()
     const beganAt = realClock.now()
     let isHandedBack = false

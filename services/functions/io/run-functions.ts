@@ -371,7 +371,7 @@ export class FunctionRunner {
     const timed = timeDistantCalls(
       realClock.now,
       () => storeRttMs?.(label) ?? 0,
-      amount => use({ site: label, unit: 'distant-store-ms', amount }),
+      (unit, amount) => use({ site: label, unit, amount }),
     )
     const keysFor = (name?: string): Binding => timed(keyValueBinding(watched(namespaceOf(name)), Date.now))
     const callTo = this.#calls.bindingsOf({ label, root, isPreview })

@@ -23,6 +23,8 @@ export const usageUnits = {
     'function-ms': 'time until the responses of functions began',
     'distant-store-ms': 'time that calls of functions spent on the way to a distant store and back',
     placed: 'calls of a live version with `placement`, wherever it ran',
+    moved: 'those of `placed` that another edge passed to the home edge',
+    'store-calls': 'calls of functions to stores, databases and buckets, except reads with `cacheTtl`',
     blocked: 'requests that a rule or a limit refused',
     errors: 'responses with status 400 to 599, except blocked ones',
     'server-errors': 'responses with status 500 to 599',
