@@ -17,6 +17,7 @@ import { applicationSource } from '../services/hosting/pod-addresses.ts'
 import type { ResolveEns } from '../services/ipfs/io/ipfs-sources.ts'
 import { openIpfs } from '../services/ipfs/ipfs.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
+import { shareFullOrigins } from '../services/proxy/io/share-full-origins.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 import { openRequestLog } from '../services/request-log/request-log.ts'
 import { banRoutes } from '../services/rules/ban-routes.ts'
@@ -46,6 +47,7 @@ export async function openServices(
     return secretsInStore(host)(store)
   })
   const proxy = openProxyService(host, keyValue.homeOf)
+  shareFullOrigins(host)
   const tunnelOrigins = openTunnelOrigins(host, discovery.carriers)
   const functions = await openFunctions(host, keyValue, proxy.proxy?.shieldOf)
   return combineServices({

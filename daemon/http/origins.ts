@@ -63,7 +63,7 @@ export function openProxy(url: string, context: Part, shared = openOriginState(c
   const to = url.startsWith('unix:')
     ? { url: 'http://localhost', socketPath: requireSocketPath(url.slice('unix:'.length)) }
     : { url }
-  const client = createOrigin({ ...to, ...originTimeouts(settings) })
+  const client = createOrigin({ ...to, site: '', ...originTimeouts(settings) })
   stack.defer(() => client.close())
   const options = { ...proxyOptions(context), ...shared.of('', url) }
   const acquire = connectionSlots(options, settings['origin.connectionsMax'])
@@ -115,7 +115,7 @@ export function originServers(
       const isApplication = openApplication !== undefined && target !== undefined
       return isApplication
         ? openApplication({ target, site, http2: connection?.http2 ?? false })
-        : createOrigin({ url, ...options, ...connection, ...wayTo(url, site, connection?.shield) })
+        : createOrigin({ url, site, ...options, ...connection, ...wayTo(url, site, connection?.shield) })
     },
   }
 }

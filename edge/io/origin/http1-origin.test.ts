@@ -357,38 +357,3 @@ for (const hasTls of [false, true])
     await outcome.ended
     assert.equal(sockets.filter(socket => socket.bytesRead > 0).length, 1)
   })
-
-for (const isSerial of [false, true])
-  test(`an idle connection with TLS ${isSerial ? 'ends after 4 s if it blocks the origin' : 'stays'}`, async t => {
-    let now = 0
-    t.mock.timers.enable({ apis: ['setTimeout'] })
-    t.mock.method(performance, 'now', () => now)
-    const { chain: ca, key } = createTestCertificate('a.example')
-    const requests: Socket[] = []
-    const secure = createTlsServer({ cert: ca, key }, socket =>
-      socket.on('error', () => {}).on('data', () => requests.push(socket) && socket.write(ok)),
-    )
-    const closings: Promise<unknown>[] = []
-    const server = createServer({ pauseOnConnect: true }, async socket => {
-      const previous = closings.at(-1)
-      closings.push(new Promise(resolve => socket.on('error', () => {}).once('close', resolve)))
-      if (isSerial) await previous
-      secure.emit('connection', socket)
-    })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
-    const origin = createOrigin({ url, ca, connectMs: 20_000, headMs: 20_000, idleMs: 20_000 })
-    t.after(() => origin.close().then(() => server.close()))
-    const visit = async (): Promise<void> => {
-      const outcome = await origin.request({ ...plain, signal: new AbortController().signal })
-      assert.ok(!('failure' in outcome))
-      await collect(outcome.body, 2)
-    }
-    await visit()
-    if (closings.length < 2) await once(server, 'connection')
-    if (!isSerial) await closings[1]
-    t.mock.timers.tick((now = 4100))
-    await closings[1]
-    await visit()
-    assert.equal(new Set(requests).size, isSerial ? 2 : 1)
-  })

@@ -7,19 +7,22 @@
 // The origin may still close a connection while a request is on its way. A request that cannot be repeated therefore
 // takes only a connection that is far from the end of its idle time (idle-timeout.ts), or else a new one.
 //
-// Some servers, such as Python's HTTPServer, serve one connection at a time, so an idle one blocks all other clients.
-// Idle connections therefore stay for long only once the origin has served a second connection beside them.
+// Some servers, such as Python's HTTPServer, have a worker for each connection, so idle connections block other
+// clients. Once an origin has had no free worker (accept-check.ts), all edges give their connections back quickly.
 
 import { requestHead } from '../../http1/request-head.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { cancellationOf } from '../../semantics/cancellation.ts'
+import { AcceptCheck } from './accept-check.ts'
+import { fullOriginListeners, wasFull } from './full-origins.ts'
 import { briefIdleMs, IdleTimeout } from './idle-timeout.ts'
 import { OriginConnection, type Pool } from './origin-connection.ts'
 import type { Connector } from './origin-connector.ts'
 import { OriginExchange, type Timeouts } from './origin-exchange.ts'
 
 const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
-const ignore = (): void => {}
+/** Limits for a connection to a full origin. A busy site would run out of ports if it reused none. */
+const whileFull = { idleMs: 20, ageMs: 500 }
 
 /** Idle connections in all pools of a thread. Above the limit, the largest pool loses its oldest. */
 export const unusedMax = 1024
@@ -36,16 +39,27 @@ export class Http1Origin implements Pool {
   /** Most recently used last. */
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
-  #isConcurrent: boolean
-  #hasTriedHandshake = false
+  readonly #id: string
+  readonly #check: AcceptCheck | undefined
+  /** A relay may pass the check by itself, so the origin must first serve two connections at once. */
+  #isUnproven: boolean
   /** Set once the pool is closing. */
   #closed: PromiseWithResolvers<void> | undefined
+
+  static {
+    fullOriginListeners.add(({ id }) => {
+      for (const pool of pools) if (pool.#id === id) for (const idle of [...pool.#unused]) idle.close()
+    })
+  }
 
   constructor(connector: Connector, timeouts: Timeouts) {
     this.#connector = connector
     this.#host = connector.url.host
     this.#timeouts = timeouts
-    this.#isConcurrent = timeouts.isConcurrent === true
+    this.#id = (connector.isDirect ? '' : `${timeouts.site} `) + connector.url.origin
+    if (!timeouts.isConcurrent && !timeouts.keepsConnections)
+      this.#check = new AcceptCheck(connector, this.#id)
+    this.#isUnproven = !timeouts.isConcurrent && !connector.isDirect && connector.url.protocol === 'http:'
   }
 
   request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
@@ -74,16 +88,21 @@ export class Http1Origin implements Pool {
     return this.#closed.promise
   }
 
+  connected(connection: OriginConnection): void {
+    if (this.#timeouts.site !== undefined) this.#check?.watch(connection, this.#timeouts.site)
+  }
+
+  /** The request that the connection blocks may be that of another program. */
+  staysIdle(connection: OriginConnection): void {
+    this.#check?.run(connection)
+  }
+
   released(connection: OriginConnection): void {
     if (this.#closed !== undefined) {
       connection.close()
       return
     }
-    this.#unused.push(connection)
-    if (!this.#isConcurrent) {
-      if (this.#unused.length > 1) this.#noteConcurrency()
-      else if (!this.#hasTriedHandshake && !connection.hasKeepAlive) this.#tryHandshakeBeside(connection)
-    }
+    if (this.#unused.push(connection) > 1) this.#isUnproven = false
     if (++unusedCount <= unusedMax) return
     let largest = this.#unused
     for (const pool of pools) if (pool.#unused.length > largest.length) largest = pool.#unused
@@ -100,25 +119,11 @@ export class Http1Origin implements Pool {
     this.#reportClosed()
   }
 
-  idleLimitMs(keepAliveS: number | undefined, now: number): number {
-    const isBrief = keepAliveS === undefined && (this.#timeouts.keepsConnections || !this.#isConcurrent)
-    return isBrief ? briefIdleMs : this.idleTimeout.limitMs(keepAliveS, now)
-  }
-
-  #noteConcurrency(): void {
-    this.#isConcurrent = true
-    const limitMs = this.idleLimitMs(undefined, performance.now())
-    for (const connection of this.#unused) if (!connection.hasKeepAlive) connection.expectWithin(limitMs)
-  }
-
-  /** The kernel completes a TCP handshake by itself, but a TLS handshake needs the server. */
-  #tryHandshakeBeside(first: OriginConnection): void {
-    this.#hasTriedHandshake = true
-    if (this.#connector.url.protocol !== 'https:') return
-    this.#connector.open('http/1.1', first.serverName).then(({ socket }) => {
-      socket.on('error', ignore).end(() => socket.destroy())
-      if (this.#all.has(first)) this.#noteConcurrency()
-    }, ignore)
+  idleLimitMs(keepAliveS: number | undefined, ageMs: number, now: number): number {
+    const isBrief = keepAliveS === undefined && (this.#timeouts.keepsConnections || this.#isUnproven)
+    const ms = isBrief ? briefIdleMs : this.idleTimeout.limitMs(keepAliveS, now)
+    if (this.#check === undefined || !wasFull(this.#id, now)) return ms
+    return Math.min(ms, whileFull.idleMs, whileFull.ageMs - ageMs)
   }
 
   #reportClosed(): void {
@@ -150,7 +155,7 @@ export class Http1Origin implements Pool {
     if (found?.isCurrent?.()) {
       if (this.#canCarry(found, exchange)) return this.#takeAt(at)
       // The oldest connection stays, and shows how long the origin keeps it.
-      if (at === 0 && this.#isConcurrent) return undefined
+      if (at === 0 && !this.#isUnproven) return undefined
     }
     // The new connection replaces another, also because visitors may choose the name.
     const replaced = found ?? unused[0]

@@ -34,7 +34,7 @@ function simulate(
     const [near, far] = duplexPair()
     let answeredAt = Date.now()
     let cancelClose = (): void => {}
-    far.on('error', () => {})
+    far.on('error', () => {}).on('end', () => far.end())
     far.on('data', () => {
       // The request meets a close that is on its way.
       if (Date.now() - answeredAt + roundTripMs >= closesAfterMs) return
@@ -83,13 +83,14 @@ function simulate(
   return { after, pause, probes, openCount, receivedCount: () => receivedCount }
 }
 
-for (const method of ['GET', 'POST'])
-  test(`20 s after the first request, a ${method} needs no new connection`, async t => {
-    const { after } = simulate(t, { closesAfterMs: 75_000 })
-    assert.deepEqual([await after(0, 'GET'), await after(20_100, method)], ['new', 'kept'])
-  })
+test('after 20 s, a GET needs no new connection, and a POST only until a longer pause was seen', async t => {
+  const { after } = simulate(t, { closesAfterMs: 75_000 })
+  const results = [await after(0, 'GET'), await after(20_100, 'GET')]
+  for (let i = 0; i < 2; i++) results.push(await after(20_100, 'POST'))
+  assert.deepEqual(results, ['new', 'kept', 'new', 'kept'])
+})
 
-for (const closesAfterMs of [2000, 5000, 15_000, 20_000, 75_000]) {
+for (const closesAfterMs of [2000, 5000, 12_000, 15_000, 20_000, 23_500, 75_000]) {
   test(`no POST fails or is repeated if an origin closes connections after ${closesAfterMs} ms`, async t => {
     const { after, receivedCount } = simulate(t, { closesAfterMs })
     const pausesMs = [-100, -400, -300, -200, -100, -1, 0, 100, -1500, -100].map(ms => closesAfterMs + ms)
@@ -149,12 +150,12 @@ test('a health check neither takes nor leaves a connection', async t => {
   assert.deepEqual([openCount(), await after(100, 'GET')], [1, 'kept'])
 })
 
-test('until an origin has served two connections at once, it gets only one, which ends after 4 s', async t => {
+test('behind a relay, one connection stays for 4 s, until the origin has served two at once', async t => {
   const { after, pause, openCount } = simulate(t, { isConcurrent: false })
   await after(0, 'GET')
   assert.deepEqual([await after(2000, 'POST'), openCount()], ['new', 1])
   await pause(4100)
   assert.equal(openCount(), 0)
   await Promise.all([after(0, 'GET'), after(0, 'GET')])
-  assert.deepEqual([await after(20_100, 'GET'), openCount()], ['kept', 2])
+  assert.deepEqual([await after(100, 'GET'), await after(20_100, 'GET')], ['kept', 'kept'])
 })

@@ -20,12 +20,8 @@ const idleMsMax = 600_000
 const marginMs = 2000
 /** Period for which connections are closed early after one was lost without notice. */
 const lossMemoryMs = 3_600_000
-
-/**
- * Timeouts in this range are set in steps of five seconds, so a connection that is open between two steps stays open
- * until the next. Shorter timeouts have any value, and a NAT may end a longer pause without notice.
- */
-const steps = { fromMs: 10_000, untilMs: 30_000, stepMs: 5000, lateMs: 50 }
+/** A NAT may end a longer pause without notice. */
+const seenMsMax = 30_000
 
 export class IdleTimeout {
   /** Longest pause that the origin is known to allow. */
@@ -48,7 +44,7 @@ export class IdleTimeout {
 
   /** Notes a connection that is still open, as far as the edge can tell. */
   seenOpen(idleMs: number, now: number): void {
-    if (this.#loss === undefined) this.survived(Math.min(idleMs, steps.untilMs), now)
+    if (this.#loss === undefined) this.survived(Math.min(idleMs, seenMsMax), now)
   }
 
   /** Notes that the origin closed an idle connection. */
@@ -79,11 +75,6 @@ export class IdleTimeout {
   staysOpen(idleMs: number, travelMs: number, isAnnounced: boolean, now: number): boolean {
     if (idleMs < safeMs) return now >= this.#distrustedUntil || this.#keptMs >= 1.8 * safeMs
     if (idleMs + travelMs + jitterMs <= this.#keptMs) return true
-    if (isAnnounced) return now >= this.#distrustedUntil && !this.isDue(idleMs, travelMs)
-    if (this.#hasClosed || idleMs < steps.fromMs || idleMs > steps.untilMs) return false
-    return (
-      Math.floor((idleMs - steps.lateMs) / steps.stepMs) ===
-      Math.floor((idleMs + travelMs + safeMs) / steps.stepMs)
-    )
+    return isAnnounced && now >= this.#distrustedUntil && !this.isDue(idleMs, travelMs)
   }
 }

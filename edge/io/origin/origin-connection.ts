@@ -9,12 +9,16 @@ import type { Line, OriginExchange } from './origin-exchange.ts'
 
 export interface Pool {
   readonly idleTimeout: IdleTimeout
+  /** The TCP handshake is complete. */
+  connected(connection: OriginConnection): void
+  /** The connection is still idle after some seconds. */
+  staysIdle(connection: OriginConnection): void
   /** The connection can take another request. */
   released(connection: OriginConnection): void
   /** `wasStale`: it had been used before, and ended without a byte of the response. */
   removed(connection: OriginConnection, wasStale: boolean): void
   /** Returns how long a connection may stay idle. `keepAliveS` is the timeout that its last response announced. */
-  idleLimitMs(keepAliveS: number | undefined, now: number): number
+  idleLimitMs(keepAliveS: number | undefined, ageMs: number, now: number): number
 }
 
 /** A request that ends without a byte after this time may have been sent on a connection that a NAT had forgotten. */
@@ -25,7 +29,12 @@ const ignore = (): void => {}
 export class OriginConnection implements Line {
   readonly serverName: string
   isCurrent: Opened['isCurrent'] | undefined
+  connectedAt = 0
   releasedAt = 0
+  /** Duration of the TCP handshake. */
+  roundTripMs = 0
+  /** Whether the first request has received nothing yet. */
+  isWaiting = true
   /** Duration of the handshakes, which is at least a round trip. */
   openingMs = 0
   /** Whether the last response said how long the connection stays open. */
@@ -55,7 +64,12 @@ export class OriginConnection implements Line {
     this.#exchange = first
     first.waitFor(this)
     const beganAt = performance.now()
-    connector.open('http/1.1', serverName, this.#received, this.#opening!.signal).then(
+    const connected = (): void => {
+      this.connectedAt = performance.now()
+      this.roundTripMs = this.connectedAt - beganAt
+      pool.connected(this)
+    }
+    connector.open('http/1.1', serverName, this.#received, this.#opening!.signal, connected).then(
       opened => this.#opened(opened, performance.now() - beganAt),
       (error: Error) => this.#fail(failureOf(error, false)),
     )
@@ -78,7 +92,7 @@ export class OriginConnection implements Line {
 
   release(keepAliveS: number | undefined): void {
     const now = performance.now()
-    const ms = this.#pool.idleLimitMs(keepAliveS, now)
+    const ms = this.#pool.idleLimitMs(keepAliveS, now - this.connectedAt, now)
     const socket = this.#socket!
     this.#exchange = undefined
     if (ms <= 0 || socket.readableLength > 0 || socket.writableLength > 0 || !socket.writable) {
@@ -132,7 +146,7 @@ export class OriginConnection implements Line {
       if (exchange === undefined) this.#noteClose()
       else this.#pool.idleTimeout.survived(this.#sentAt - this.releasedAt, this.#sentAt)
     }
-    this.#mayBeStale = false
+    this.#mayBeStale = this.isWaiting = false
     if (this.#forward !== undefined) this.#forward(bytes)
     else if (exchange !== undefined && this.#socket !== undefined) exchange.received(bytes)
     else this.#fail({ failure: 'malformed', what: 'it sent a response without a request' })
@@ -159,6 +173,7 @@ export class OriginConnection implements Line {
     if (this.#isClosed) return
     const exchange = this.#exchange
     this.#isClosed = true
+    this.isWaiting = false
     this.#exchange = undefined
     clearTimeout(this.#timer)
     this.#opening?.abort('closed')
@@ -190,6 +205,7 @@ export class OriginConnection implements Line {
     if (this.#exchange === undefined && !this.#isProbing) {
       this.#isProbing = true
       this.#socket?.setKeepAlive?.(true, briefIdleMs)
+      if (leftMs > 0) this.#pool.staysIdle(this)
     }
     if (leftMs <= 0) this.#fail({ failure: 'silent', what: 'no response in time' })
     else if (leftMs !== never) this.#setTimer(leftMs)

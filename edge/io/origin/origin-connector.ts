@@ -44,6 +44,8 @@ let shared: Buffer | undefined
 export class Connector {
   readonly url: URL
   readonly addresses: OriginAddresses
+  /** Whether the URL alone says which server is reached. */
+  readonly isDirect: boolean
   readonly #options: ConnectorOptions
   readonly #isSecure: boolean
   readonly #hostname: string
@@ -52,6 +54,7 @@ export class Connector {
   constructor(url: string, options: ConnectorOptions) {
     this.url = new URL(url)
     this.#options = options
+    this.isDirect = options.connect === undefined && options.socketPath === undefined
     this.#isSecure = this.url.protocol === 'https:'
     this.#hostname = literalOf(this.url.hostname) ?? this.url.hostname
     this.addresses = new OriginAddresses(this.#hostname, options.guard)
@@ -71,10 +74,12 @@ export class Connector {
     name: string,
     received?: (bytes: Buffer) => void,
     signal?: AbortSignal,
+    onConnected?: () => void,
   ): Promise<Opened> {
     const { connectMs, socketPath, connect } = this.#options
     if (connect !== undefined) {
       const plain = await connect()
+      onConnected?.()
       const stream = this.#isSecure ? await this.#secure(plain, protocol, name) : plain
       return { socket: received === undefined ? stream : stream.on('data', received), isCurrent: always }
     }
@@ -96,6 +101,7 @@ export class Connector {
       const { socket, address } = await raceConnections(addresses, dial, attempts.signal)
       if (address !== addresses[0]) this.addresses.prefer(address)
       socket.setNoDelay(true).setKeepAlive(true, probeAfterMs)
+      onConnected?.()
       if (this.#isSecure) await this.#handshake(socket, name, attempts.signal)
       return { socket, isCurrent: socketPath === undefined ? () => this.addresses.has(address) : always }
     } finally {

@@ -31,6 +31,8 @@ export interface Timeouts {
   readonly keepsConnections?: boolean
   /** Whether the server is known to serve several connections at once. */
   readonly isConcurrent?: boolean
+  /** The site that has this origin, or '' without a network. Its waiting requests end the idle connections. */
+  readonly site?: string
 }
 
 /** What an exchange needs from its connection. */

@@ -112,7 +112,7 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
 }
 
 function openClient(
-  { target, http2 }: ApplicationRule,
+  { target, site, http2 }: ApplicationRule,
   { peer, socket, isHeld }: AppMachine,
   { settings, connect, connectHeld }: AppOriginOptions,
 ): OriginClient {
@@ -121,6 +121,7 @@ function openClient(
   const way = socket === undefined ? { connect: () => connect(peer, target) } : local(socket)
   return createOrigin({
     url: `http://${splitTarget(target).name}`,
+    site,
     http2,
     ...originTimeouts(settings),
     ...way,

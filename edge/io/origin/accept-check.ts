@@ -1,0 +1,59 @@
+// Finds out whether an origin has a free worker, which tells a blocked request from a slow page.
+//
+// The kernel completes a TCP handshake by itself. So the check ends a new connection without a request, and waits for
+// the origin to close it, which takes a worker.
+
+import { reportFull, wasFull } from './full-origins.ts'
+import type { OriginConnection } from './origin-connection.ts'
+import type { Connector } from './origin-connector.ts'
+
+const waitedMs = 200
+/** Time for the check beyond its round trips, which allows for a lost packet. */
+const closedMs = 500
+/** TCP, TLS 1.2, and a response. */
+const roundTrips = 4
+const ignore = (): void => {}
+
+export class AcceptCheck {
+  readonly #connector: Connector
+  readonly #id: string
+  /** Start of the last check that passed. Connections are accepted in order, so earlier ones have a worker. */
+  #passedAt = Number.NEGATIVE_INFINITY
+  #isRunning = false
+
+  constructor(connector: Connector, id: string) {
+    this.#connector = connector
+    this.#id = id
+  }
+
+  /** Checks the origin if the first request of a connection has to wait. */
+  watch(connection: OriginConnection, site: string): void {
+    const check = (): void => {
+      if (!connection.isWaiting) return
+      if (this.#isRunning) this.watch(connection, site)
+      else this.run(connection, site)
+    }
+    setTimeout(check, waitedMs + roundTrips * connection.roundTripMs).unref()
+  }
+
+  run({ serverName, connectedAt, roundTripMs }: OriginConnection, site?: string): void {
+    const beganAt = performance.now()
+    if (this.#isRunning || connectedAt < this.#passedAt || wasFull(this.#id, beganAt)) return
+    this.#isRunning = true
+    const attempt = new AbortController()
+    const pass = (): void => void (attempt.signal.aborted || (this.#passedAt = beganAt))
+    // A refusal is an answer too.
+    this.#connector.open('http/1.1', serverName, undefined, attempt.signal).then(({ socket }) => {
+      socket.on('error', ignore).on('end', pass).on('close', pass).resume().end()
+      if (attempt.signal.aborted) socket.destroy()
+      else attempt.signal.addEventListener('abort', () => socket.destroy())
+    }, pass)
+    const judge = (): void => {
+      attempt.abort()
+      this.#isRunning = false
+      if (this.#passedAt < beganAt) reportFull({ id: this.#id, site })
+    }
+    // A busy thread first reads what has arrived.
+    setTimeout(() => setImmediate(judge), closedMs + (roundTrips + 1) * roundTripMs).unref()
+  }
+}
