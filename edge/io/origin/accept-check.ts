@@ -3,6 +3,7 @@
 // The kernel completes a TCP handshake by itself. So the check ends a new connection without a request, and waits for
 // the origin to close it, which takes a worker.
 
+import { addAbortSignal } from 'node:stream'
 import { reportFull, wasFull } from './full-origins.ts'
 import type { OriginConnection } from './origin-connection.ts'
 import type { Connector } from './origin-connector.ts'
@@ -10,7 +11,7 @@ import type { Connector } from './origin-connector.ts'
 const waitedMs = 200
 /** Time for the check beyond its round trips, which allows for a lost packet. */
 const closedMs = 500
-/** TCP, TLS 1.2, and a response. */
+/** TLS 1.2, the close, and one to spare. */
 const roundTrips = 4
 const ignore = (): void => {}
 
@@ -33,7 +34,7 @@ export class AcceptCheck {
       if (this.#isRunning) this.watch(connection, site)
       else this.run(connection, site)
     }
-    setTimeout(check, waitedMs + roundTrips * connection.roundTripMs).unref()
+    setTimeout(check, waitedMs + 2 * connection.roundTripMs).unref()
   }
 
   run({ serverName, connectedAt, roundTripMs }: OriginConnection, site?: string): void {
@@ -42,18 +43,25 @@ export class AcceptCheck {
     this.#isRunning = true
     const attempt = new AbortController()
     const pass = (): void => void (attempt.signal.aborted || (this.#passedAt = beganAt))
-    // A refusal is an answer too.
-    this.#connector.open('http/1.1', serverName, undefined, attempt.signal).then(({ socket }) => {
-      socket.on('error', ignore).on('end', pass).on('close', pass).resume().end()
-      if (attempt.signal.aborted) socket.destroy()
-      else attempt.signal.addEventListener('abort', () => socket.destroy())
-    }, pass)
     const judge = (): void => {
+      if (attempt.signal.aborted) return
       attempt.abort()
       this.#isRunning = false
       if (this.#passedAt < beganAt) reportFull({ id: this.#id, site })
     }
     // A busy thread first reads what has arrived.
-    setTimeout(() => setImmediate(judge), closedMs + (roundTrips + 1) * roundTripMs).unref()
+    const judgeAfter = (tripsMs: number) => setTimeout(() => setImmediate(judge), closedMs + tripsMs).unref()
+    // A full backlog drops the handshake, and a busy thread has overestimated the round trip.
+    judgeAfter((roundTrips + 1) * roundTripMs)
+    const connected = () => judgeAfter(roundTrips * (performance.now() - beganAt))
+    // A refusal is an answer too.
+    this.#connector.open('http/1.1', serverName, undefined, attempt.signal, connected).then(({ socket }) => {
+      addAbortSignal(attempt.signal, socket)
+        .on('error', ignore)
+        .on('end', pass)
+        .on('close', pass)
+        .resume()
+        .end()
+    }, pass)
   }
 }
