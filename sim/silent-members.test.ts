@@ -99,3 +99,17 @@ for (const size of [2, 3])
       assert.equal(liveCount(), size - 1, `seed ${seed}`)
     }
   })
+
+for (const size of [3, 4, 8])
+  test(`among ${size} members, a cut-off one knows of its failure 1.5 s after the repair`, () => {
+    for (const seed of seeds.slice(0, 20)) {
+      const { swarm, counts } = open(seed, size)
+      const heal = swarm.network.cut((from, to) => from === 1 || to === 1)
+      swarm.run(8000 + 1000 * seed)
+      heal()
+      swarm.run(1500)
+      assert.equal(counts()[1], 1, `seed ${seed}`)
+      const { machine } = swarm.peers[1]!
+      assert.ok(!swarm.peers.some(({ id }) => machine.isSilent(id)), `seed ${seed}`)
+    }
+  })

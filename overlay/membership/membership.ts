@@ -306,9 +306,10 @@ export class Membership implements StateMachine<Message, MembershipEvent, Addres
     const { suspicions, table } = this.#state
     return suspicions
       .checks(now, waitMs)
-      .flatMap(({ id, isSilent }) =>
-        isSilent ? emit({ kind: 'silent', member: table.get(id)! }) : this.#pingSuspect(id),
-      )
+      .flatMap(({ id, hasFallenSilent }) => [
+        ...this.#pingSuspect(id),
+        ...(hasFallenSilent ? [emit({ kind: 'silent', member: table.get(id)! })] : []),
+      ])
   }
 
   /** The answer needs no matching: every frame of the suspected member carries its incarnation. */

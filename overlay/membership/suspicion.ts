@@ -7,7 +7,8 @@
 // few accusers is pinged once more.
 //
 // DNS cannot wait for the timeout, and must not act on one member's word. So this peer pings a suspected member at
-// once, and calls it silent if no refutation follows.
+// once, and calls it silent if no refutation follows. The pings go on, because the fault may be here: a peer that was
+// cut off probes rarely, and nobody else calls it.
 
 import type { PeerId } from '../peer-id.ts'
 import type { MembershipTuning } from './membership-options.ts'
@@ -41,8 +42,8 @@ type Suspicion = {
   readonly size: number
   /** Accusers are known by their short ids. */
   readonly accusers: Set<number>
-  /** State of this peer's own check, and the time of its next step. */
-  check: 'due' | 'pinged' | 'silent'
+  /** The pings of this peer's own check, and the time of the next one. */
+  checkCount: number
   checkAt: number
   finalPingAt: number
   endsAt: number
@@ -61,7 +62,7 @@ export class Suspicions {
   begin(id: PeerId, size: number, now: number, isChecked = false): void {
     const checkAt = isChecked ? now : Number.POSITIVE_INFINITY
     const times = { startedAt: now, checkAt, finalPingAt: 0, endsAt: 0 }
-    const suspicion: Suspicion = { ...times, size, accusers: new Set(), check: 'due' }
+    const suspicion: Suspicion = { ...times, size, accusers: new Set(), checkCount: 0 }
     this.#byId.set(id, suspicion)
     this.#schedule(suspicion, now)
   }
@@ -98,16 +99,16 @@ export class Suspicions {
     if (this.#byId.delete(id)) this.#refresh()
   }
 
-  /** Returns each member once that must be pinged, and once more if it is still suspected `waitMs` later. */
-  checks(now: number, waitMs: number): { id: PeerId; isSilent: boolean }[] {
+  /** Returns each member that must be pinged: at once, and every `waitMs` while it is suspected. */
+  checks(now: number, waitMs: number): { id: PeerId; hasFallenSilent: boolean }[] {
     if (this.#nextAt > now) return []
     const due = [...this.#byId].filter(([, { checkAt }]) => checkAt <= now)
     for (const [, suspicion] of due) {
-      suspicion.checkAt = suspicion.check === 'due' ? now + waitMs : Number.POSITIVE_INFINITY
-      suspicion.check = suspicion.check === 'due' ? 'pinged' : 'silent'
+      suspicion.checkAt = now + waitMs
+      suspicion.checkCount++
     }
     this.#refresh()
-    return due.map(([id, { check }]) => ({ id, isSilent: check === 'silent' }))
+    return due.map(([id, { checkCount }]) => ({ id, hasFallenSilent: checkCount === 2 }))
   }
 
   /** Ends the check of a member that has answered late. Its refutation may take longer, by a detour. */
@@ -118,7 +119,7 @@ export class Suspicions {
   }
 
   isSilent(id: PeerId): boolean {
-    return this.#byId.get(id)?.check === 'silent'
+    return (this.#byId.get(id)?.checkCount ?? 0) >= 2
   }
 
   /** Returns each member once that must be pinged again before its timeout ends. */
