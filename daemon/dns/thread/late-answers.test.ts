@@ -6,7 +6,8 @@ import { LateAnswers } from './late-answers.ts'
 
 function open(isolation: Isolation) {
   const timers: { delayMs: number; action: () => void }[] = []
-  const late = new LateAnswers(() => isolation, {
+  const view = { isolation, edges: { count: 0 } }
+  const late = new LateAnswers(view, {
     after(delayMs, action) {
       timers.push({ delayMs, action })
       return () => {}
@@ -15,13 +16,13 @@ function open(isolation: Isolation) {
   const buffer = new Uint8Array(1)
   const respond = late.wrap(packet => {
     if (packet.length > 0) late.onSite(Buffer.from(packet).toString())
-    return buffer.fill(packet.length)
+    return buffer.fill(packet.length + view.edges.count)
   })
   const ask = (site: string, transport: Transport = 'udp') =>
     respond(Buffer.from(site), { address: '192.0.2.1', port: 53 }, transport)
   const delayOf = (site: string, transport?: Transport): number =>
     ask(site, transport) instanceof Promise ? timers.at(-1)!.delayMs : 0
-  return { ask, delayOf, timers }
+  return { ask, delayOf, timers, view }
 }
 
 test('an edge that is alone answers late, and later still for a site whose data it lacks', () => {
@@ -43,4 +44,12 @@ test('no answer is lost or mixed up, even in a flood', async () => {
   timers[0]!.action()
   assert.deepEqual(await first, Uint8Array.of(4))
   assert.equal(delayOf(''), 800)
+})
+
+test('an answer is made again if other edges have returned while it waited', async () => {
+  const { ask, timers, view } = open({ ...noIsolation, isAlone: true })
+  const answers = [ask('blog'), ask('forum')]
+  view.edges = { count: 2 }
+  for (const { action } of timers) action()
+  assert.deepEqual(await Promise.all(answers), [Uint8Array.of(6), Uint8Array.of(7)])
 })

@@ -13,15 +13,18 @@ const withoutDataMs = 2500
 /** Further answers leave at once, because this edge may be the last one. */
 const waitingMax = 10_000
 
+/** `edges` is the same object until gossip or a withdrawal changes them. */
+type View = { readonly isolation: Isolation; readonly edges: object }
+
 export class LateAnswers {
-  readonly #isolation: () => Isolation
+  readonly #view: View
   readonly #clock: Pick<Clock, 'after'>
   /** Site of the query that is being answered. */
   #site = ''
   #waiting = 0
 
-  constructor(isolation: () => Isolation, clock: Pick<Clock, 'after'>) {
-    this.#isolation = isolation
+  constructor(view: View, clock: Pick<Clock, 'after'>) {
+    this.#view = view
     this.#clock = clock
   }
 
@@ -32,21 +35,26 @@ export class LateAnswers {
   /** Delays only UDP, by which resolvers choose their server. `respond` must call `onSite`. */
   wrap(respond: Respond): RespondLater {
     return (packet, client, transport) => {
-      const { isAlone, sitesWithoutData } = this.#isolation()
+      const { isAlone, sitesWithoutData } = this.#view.isolation
       if (!isAlone && sitesWithoutData.size === 0) return respond(packet, client, transport)
       this.#site = ''
       const answer = respond(packet, client, transport)
       const delayMs = sitesWithoutData.has(this.#site) ? withoutDataMs : isAlone ? aloneMs : 0
       const isLate = delayMs > 0 && transport === 'udp' && this.#waiting < waitingMax
-      // The responder reuses its buffer.
-      return isLate && answer !== undefined ? this.#hold(new Uint8Array(answer), delayMs) : answer
+      if (!isLate || answer === undefined) return answer
+      // The socket and the responder reuse their buffers.
+      const query = new Uint8Array(packet)
+      return this.#hold(new Uint8Array(answer), delayMs, () => respond(query, client, transport))
     }
   }
 
-  async #hold(answer: Uint8Array, delayMs: number): Promise<Uint8Array> {
+  /** The first queries after an outage arrive before the first gossip, and their answers would name this edge. */
+  async #hold(answer: Uint8Array, delayMs: number, renew: () => Uint8Array | undefined) {
+    const { edges } = this.#view
     this.#waiting++
     await new Promise<void>(resolve => this.#clock.after(delayMs, resolve))
     this.#waiting--
-    return answer
+    const renewed = this.#view.edges === edges ? answer : renew()
+    return renewed && new Uint8Array(renewed)
   }
 }

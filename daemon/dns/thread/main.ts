@@ -37,7 +37,7 @@ link.handle(toThread.settings, given => {
 link.handle(toThread.listen, async sockets => {
   inheritSockets(sockets)
   try {
-    const late = new LateAnswers(() => replica.snapshot.isolation, realClock)
+    const late = new LateAnswers(replica.snapshot, realClock)
     const sources = { ...replica.sources, zoneCounter, onSite: late.onSite }
     const own = await createEdgeResponder(context, sources, data.protection)
     const guarded = withAccessLists(own.respond, () => replica.snapshot.services.closed)
