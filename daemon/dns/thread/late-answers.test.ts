@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { realClock } from '../../../base/io/clock.ts'
 import type { Transport } from '../../../resolver/authoritative/read-query.ts'
 import { type Isolation, noIsolation } from '../../../services/monitoring/isolation.ts'
 import { LateAnswers } from './late-answers.ts'
@@ -52,4 +53,17 @@ test('an answer is made again if other edges have returned while it waited', asy
   view.edges = { count: 2 }
   for (const { action } of timers) action()
   assert.deepEqual(await Promise.all(answers), [Uint8Array.of(6), Uint8Array.of(7)])
+})
+
+test('an answer that is made again is for the first client, although the socket reuses its slot', async () => {
+  const view = { isolation: { ...noIsolation, isAlone: true }, edges: {} }
+  const respond = new LateAnswers(view, realClock).wrap((packet, { address }) =>
+    Buffer.from(`${packet} ${address}`),
+  )
+  const [packet, client] = [Uint8Array.of(1), { address: '192.0.2.1', port: 53 }]
+  const answer = respond(packet, client, 'udp')
+  packet[0] = 2
+  client.address = '192.0.2.2'
+  view.edges = {}
+  assert.equal(`${Buffer.from((await answer)!)}`, '1 192.0.2.1')
 })

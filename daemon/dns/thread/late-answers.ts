@@ -42,9 +42,9 @@ export class LateAnswers {
       const delayMs = sitesWithoutData.has(this.#site) ? withoutDataMs : isAlone ? aloneMs : 0
       const isLate = delayMs > 0 && transport === 'udp' && this.#waiting < waitingMax
       if (!isLate || answer === undefined) return answer
-      // The socket and the responder reuse their buffers.
-      const query = new Uint8Array(packet)
-      return this.#hold(new Uint8Array(answer), delayMs, () => respond(query, client, transport))
+      // The socket and the responder reuse their buffers, and the socket also `client`.
+      const [query, from] = [new Uint8Array(packet), { address: client.address, port: client.port }]
+      return this.#hold(new Uint8Array(answer), delayMs, () => respond(query, from, transport))
     }
   }
 
