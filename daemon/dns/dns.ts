@@ -9,7 +9,6 @@ import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { DnsHandlers } from '../../services/domains/zone-protocols.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
-import { type IsolationSources, watchIsolation } from '../../services/monitoring/io/watch-isolation.ts'
 import { QueryUsage } from '../../services/usage/query-usage.ts'
 import { createEdgeResponder, ttlsOf } from './edge-responder.ts'
 import { collectQueries } from './query-statistics.ts'
@@ -18,6 +17,7 @@ import { DnsThread } from './thread/dns-thread.ts'
 import { toMain, toThread } from './thread/messages.ts'
 import { answerPassedQueries } from './thread/passed-queries.ts'
 import { type DnsParts, publishedState } from './thread/published-state.ts'
+import { type IsolationSources, watchIsolation } from './watch-isolation.ts'
 
 interface Parts extends DnsParts, IsolationSources {
   readonly domains: Domains

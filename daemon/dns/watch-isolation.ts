@@ -1,15 +1,20 @@
-// Runs the search for unreachable edges (isolation.ts) on gossip and real connections.
+// Runs the search for unreachable edges (services/monitoring/isolation.ts) on gossip and real connections.
 
 import { connect } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
-import { startInterval } from '../../../base/io/interval.ts'
-import { contentFor } from '../../content/content-for.ts'
-import type { ContentPart } from '../../content/content-part.ts'
-import type { EdgeContext } from '../../edge-context.ts'
-import type { LiveEdge } from '../../live-edges.ts'
-import type { Network } from '../../live-network.ts'
-import { createSitePolicies } from '../../selection/edge-policies.ts'
-import { findIsolation, type Isolation, noIsolation, type StoreReplicas } from '../isolation.ts'
+import { startInterval } from '../../base/io/interval.ts'
+import { contentFor } from '../../services/content/content-for.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import type { LiveEdge } from '../../services/live-edges.ts'
+import type { Network } from '../../services/live-network.ts'
+import {
+  findIsolation,
+  type Isolation,
+  noIsolation,
+  type StoreReplicas,
+} from '../../services/monitoring/isolation.ts'
+import { createSitePolicies } from '../../services/selection/edge-policies.ts'
 
 export interface IsolationSources {
   readonly network: Network
