@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Fault } from '../../../base/fault.ts'
-import { functionFailed } from '../../../edge/pipeline/functions.ts'
 import { emptyResponse, type IngressResponse } from '../../../edge/semantics/message.ts'
 import type { PathCheck } from '../../../overlay/health/failing-paths.ts'
-import { storageFailure } from '../../key-value/api/storage-failure.ts'
 import { checkPath, checkTimeoutMs } from './check-path.ts'
 
 const page: PathCheck = { label: 'shop', host: 'shop.inxt', target: '/api', kind: 'page' }
@@ -25,11 +22,6 @@ test('limits and maintenance say nothing about an edge, and any response reaches
     [withStatus(429), 'unclear', 'unclear'],
     [emptyResponse(503, [['X-Inxt-Maintenance', '1']]), 'unclear', 'unclear'],
     [{ ...emptyResponse(503, [['Retry-After', '5']]), failure: 'busy' }, 'unclear', 'unclear'],
-    [
-      functionFailed(new Fault('function/limited', `${storageFailure} of shop`)),
-      'unavailable',
-      'unavailable',
-    ],
   ]
   for (const [response, ...expected] of rows) {
     const checks = [page, { ...page, kind: 'origin' } as const]

@@ -9,7 +9,6 @@ import { noBody } from '../../../edge/semantics/body.ts'
 import { type Handler, hasField } from '../../../edge/semantics/message.ts'
 import { pageResponseOf } from '../../../edge/semantics/page-response.ts'
 import type { CheckOutcome, PathCheck } from '../../../overlay/health/failing-paths.ts'
-import { storageFailure } from '../../key-value/api/storage-failure.ts'
 
 export const checkTimeoutMs = 8000
 /** Timer lag at which this edge is too busy to call a response late. */
@@ -39,9 +38,8 @@ export async function checkPath(
       check: kind,
       isForFiles: kind === 'origin',
     })
-    // A visitor can exhaust this edge's limits for functions. Data that it cannot reach counts like any other 503.
-    isAtOwnLimit =
-      response.failure?.includes(storageFailure) === false && hasField(response.fields, 'retry-after')
+    // A visitor can exhaust this edge's limits for functions.
+    isAtOwnLimit = response.failure !== undefined && hasField(response.fields, 'retry-after')
     return pageResponseOf(response)
   }
   const dueAt = clock.now() + checkTimeoutMs
