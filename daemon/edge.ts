@@ -21,6 +21,7 @@ import { registerEdge } from '../services/chain/edge-registration.ts'
 import { awaitNetworkAfterRestore } from '../services/chain/io/after-restore.ts'
 import type { Domains } from '../services/domains/domains.ts'
 import { collectMeters, type EdgeContext, type ServiceContext } from '../services/edge-context.ts'
+import { watchUnreachedStores } from '../services/monitoring/io/unreached-stores.ts'
 import type { CheckSuffix } from '../services/monitoring/io/watch.ts'
 import { closeInvitationsOfDevices } from '../services/team/device-invitations.ts'
 import { openCountries } from '../services/usage/io/country-database.ts'
@@ -160,6 +161,7 @@ async function startParts(
   core.health.watchZones(
     () => naming.domainZones.syncStatus().isRunning || naming.certificates?.isCopying?.() === true,
   )
+  core.health.watchData(watchUnreachedStores(context, overlay, sites.services.storeReplicas!))
   await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)

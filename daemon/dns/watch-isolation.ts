@@ -10,6 +10,7 @@ import type { LiveEdge } from '../../services/live-edges.ts'
 import type { Network } from '../../services/live-network.ts'
 import {
   findIsolation,
+  heardPeers,
   type Isolation,
   noIsolation,
   type StoreReplicas,
@@ -45,7 +46,7 @@ export function watchIsolation(
   }
   let isolation = noIsolation
   const turn = async (): Promise<void> => {
-    const heard = new Set(overlay.routable().flatMap(({ id, status }) => (status === 'alive' ? id : [])))
+    const heard = heardPeers(overlay)
     const ignored = new Set([overlay.peer, ...overlay.departed()])
     const others = mayBeTestRestore() ? [] : network.registered().filter(({ peer }) => !ignored.has(peer))
     const unheard = others.filter(({ peer }) => !heard.has(peer))

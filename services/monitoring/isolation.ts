@@ -3,6 +3,7 @@
 // An edge is unreachable if gossip suspects it and its machine neither accepts nor refuses a connection. A stopped,
 // crashed or frozen process does not count. A dead machine does, because nothing tells it from a broken route.
 
+import type { Overlay } from '../../overlay/overlay.ts'
 import type { LiveEdge } from '../live-edges.ts'
 
 export interface StoreReplicas {
@@ -48,5 +49,11 @@ export async function findIsolation(sources: Sources): Promise<Isolation> {
   }
 }
 
-const isMostlyAt = ({ members }: StoreReplicas, edges: readonly LiveEdge[]): boolean =>
-  2 * edges.filter(({ peer }) => members.includes(peer)).length > members.length
+/** Returns the other peers that gossip knows as alive, and does not suspect. */
+export const heardPeers = (overlay: Pick<Overlay, 'routable'>): Set<string> =>
+  new Set(overlay.routable().flatMap(({ id, status }) => (status === 'alive' ? id : [])))
+
+export const isMostlyAt = (
+  { members }: StoreReplicas,
+  edges: readonly { readonly peer: string }[],
+): boolean => 2 * edges.filter(({ peer }) => members.includes(peer)).length > members.length

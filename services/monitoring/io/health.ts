@@ -80,6 +80,7 @@ export class Health {
   #isAnnounced = true
   #hasHttp3 = false
   #lacksZones = (): boolean => false
+  #sitesWithoutData = (): readonly string[] => []
   #unpaidCauses: ReadonlyMap<string, string> = new Map()
   #published: Withdrawal
   /** `blocks` may be on another disk. Its failure must not stop the chain or the databases. */
@@ -174,6 +175,11 @@ export class Health {
   watchZones(lacksZones: () => boolean): void {
     this.#lacksZones = lacksZones
     this.#publish()
+  }
+
+  /** Withdraws from the sites that `labels` returns. */
+  watchData(labels: () => readonly string[]): void {
+    this.#sitesWithoutData = labels
   }
 
   setUnpaidSites(causes: readonly [label: string, cause: string][]): void {
@@ -280,7 +286,11 @@ export class Health {
     const { network, content } = this.#parts
     const { denied, versions } = content
     const partial = [...denied.partialRoots()].filter(network.named.has)
-    const incomplete = [...versions.unreachableSites(), ...versions.labelsOf(...partial)]
+    const incomplete = [
+      ...versions.unreachableSites(),
+      ...versions.labelsOf(...partial),
+      ...this.#sitesWithoutData(),
+    ]
     const disputed = network.standing.disputedSites ?? []
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     const hasOldChain =
