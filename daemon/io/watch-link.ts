@@ -30,7 +30,7 @@ export function watchLink(
       lossShare: retransmitted / Math.max(1, retransmitted + last.segments - before.segments),
     }
     await link.sample(rates, readTransfers, at)
-    problems.set('link', link.problemAt(at))
+    problems.set('link', link.problem)
   }
   stack.defer(startInterval(linkSampleMs, sample, err => log.error({ err }, 'measuring the link failed')))
   return link

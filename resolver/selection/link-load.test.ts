@@ -33,7 +33,7 @@ async function idleLink(peerCount = 2) {
     }
   }
   await run(60, { bytesPerS: 1000 })
-  return { link, run, listCount: () => listCount, problem: () => link.problemAt(now) }
+  return { link, run, listCount: () => listCount, problem: () => link.problem }
 }
 
 for (const [name, isFull, situation, peerCount] of [
@@ -74,7 +74,7 @@ test('a short burst is no load, and an edge with room lists no connections', asy
   assert.equal(link.load, 0)
 })
 
-test('after a crowd, the load is a share of the rate that arrived, until the link has been quiet', async () => {
+test('after a crowd, the load is a share of the rate that arrived, for ten minutes', async () => {
   const { link, run } = await idleLink()
   const some = { transfers: transfersOf(4, 4), bytesPerS: 400_000 }
   await run(20, { ...crowd, lossShare: 0.2 })
@@ -82,7 +82,7 @@ test('after a crowd, the load is a share of the rate that arrived, until the lin
   assert.ok(!link.isFull && Math.abs(link.load - 0.5) < 0.02, `${link.load}`)
   await run(60, { transfers: largeDownload, delaysMs: [80, 80] })
   assert.ok(link.load < 0.05, `a large download still does not count: ${link.load}`)
-  await run(600, { bytesPerS: 1000 })
+  await run(480, some)
   await run(60, some)
   assert.ok(link.load < 0.01, `${link.load}`)
 })

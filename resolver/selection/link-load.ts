@@ -29,9 +29,8 @@ const pingWindowMs = 10_000
 const driftMsPerS = 0.1
 /** Visitors on slow links of their own lose far less. A policer drops packets without delaying any. */
 const policedShare = 0.1
-/** The capacity grows by 0.5 % a minute, because whatever else filled the link may have ended. */
-const capacityGrowth = 1.005 ** (linkSampleMs / 60_000)
-const quiet = { load: 0.3, ms: 600_000 }
+/** The capacity is forgotten after this time, because the bottleneck may have been a passing fault. */
+const memoryMs = 600_000
 
 export class LinkLoad {
   /** Recently used share of the capacity; 0 unless the link has been full. */
@@ -40,7 +39,6 @@ export class LinkLoad {
   #pings: { readonly peer: string; readonly isLate: boolean; readonly at: number }[] = []
   #crowdedSamples = 0
   #capacity = Number.POSITIVE_INFINITY
-  #busyAt = 0
   #fullAt = Number.NEGATIVE_INFINITY
   #largest: Transfer | undefined
 
@@ -49,8 +47,8 @@ export class LinkLoad {
   }
 
   /** The warning outlasts the full link, which has room again as soon as DNS has moved visitors. */
-  problemAt(now: number): string | undefined {
-    if (now - this.#fullAt >= quiet.ms) return undefined
+  get problem(): string | undefined {
+    if (!Number.isFinite(this.#capacity)) return undefined
     return `the network link was full at about ${Number((this.#capacity / 125_000).toPrecision(2))} Mbit/s`
   }
 
@@ -77,11 +75,10 @@ export class LinkLoad {
     const isLasting = largest?.address === this.#largest?.address && largest?.port === this.#largest?.port
     this.#largest = largest
     const delivered = isOneVisitor && isLasting ? 0 : rates.bytesPerS * (1 - rates.lossShare)
-    this.#capacity = Math.max(1, delivered, this.isFull ? 0 : capacityGrowth * this.#capacity)
+    this.#capacity = Math.max(1, delivered, this.isFull ? 0 : this.#capacity)
     this.load = this.isFull ? 1 : this.load + 0.3 * (delivered / this.#capacity - this.load)
     if (this.isFull) this.#fullAt = now
-    if (this.load >= quiet.load) this.#busyAt = now
-    else if (now - this.#busyAt > quiet.ms) this.#capacity = Number.POSITIVE_INFINITY
+    else if (now - this.#fullAt >= memoryMs) this.#capacity = Number.POSITIVE_INFINITY
   }
 
   #isQueued({ lossShare }: LinkRates, now: number): boolean {
