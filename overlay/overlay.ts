@@ -26,6 +26,8 @@ export interface Gossip {
   blame(peer: PeerId): void
   /** Returns whether the peer is suspected, and has not answered this one either. */
   isSilent(peer: PeerId): boolean
+  /** Returns whether no member has been heard for some periods. Suspecting them all can take a minute. */
+  hearsNobody(): boolean
   /** Returns the part of its DNS answers that this edge asks for after a failure, or undefined for all. */
   returnShare(): number | undefined
   /** Makes all members read the condition of this edge again, as soon as one of them is heard. */

@@ -49,7 +49,7 @@ export function watchIsolation(
     const heard = heardPeers(overlay)
     const ignored = new Set([overlay.peer, ...overlay.departed()])
     const others = mayBeTestRestore() ? [] : network.registered().filter(({ peer }) => !ignored.has(peer))
-    const unheard = others.filter(({ peer }) => !heard.has(peer))
+    const unheard = overlay.hearsNobody() ? others : others.filter(({ peer }) => !heard.has(peer))
     const hearsNobody = unheard.length === others.length
     const found = await findIsolation({ unheard, hearsNobody, stores, isStatic, isUnreachable })
     if (isDeepStrictEqual(found, isolation)) return

@@ -106,6 +106,7 @@ export async function openGossip(
     onPing: listener => void pingListeners.push(listener),
     blame: peer => driver.run(membership.reportUnreachable(peer, realClock.now())),
     isSilent: peer => membership.isSilent(peer),
+    hearsNobody: () => failures.hearsNobody(realClock.now()),
     returnShare: () => failures.share(realClock.now()),
     refresh: () => void (isRefreshDue = true),
     join: addresses => driver.run(membership.join([...bootstrap, ...addresses], realClock.now())),

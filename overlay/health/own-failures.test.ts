@@ -115,3 +115,15 @@ test('accusations, short pauses, a slow start and the outage of the other edges 
   edge.refute()
   assert.deepEqual([edge.count(), edge.share()], [0, undefined])
 })
+
+test('one DNS query in the middle of a silence shows that the other edge was out', () => {
+  const countAfter = (queriesAtS: readonly number[]): number => {
+    const failures = new OwnFailures(1000, undefined, 0)
+    failures.heard(100_000)
+    for (const atS of queriesAtS) failures.reached(1000 * atS)
+    assert.deepEqual([failures.hearsNobody(104_000), failures.hearsNobody(105_000)], [false, true])
+    failures.refuted(116_000)
+    return failures.count(116_000)
+  }
+  assert.deepEqual([[104], [108], [101, 114, 115], []].map(countAfter), [0, 0, 1, 1])
+})

@@ -11,6 +11,8 @@ const doublingsMax = 3
 const shares = [0.25, 0.5, 0.75]
 /** Shorter pauses are common on a busy machine. */
 const silenceMsMin = 5000
+/** In an outage, the last DNS query is noted at most this long after the last frame. */
+const marginMs = 3000
 /** A starting edge is busy, and not in DNS. */
 const startMs = 10_000
 
@@ -20,6 +22,7 @@ export class OwnFailures {
   #count = 0
   #returnsAt = Number.NEGATIVE_INFINITY
   #reachedAt: number
+  #heardAt: number
   #wasSilent = false
   #silenceEndedAt = Number.NEGATIVE_INFINITY
 
@@ -27,13 +30,15 @@ export class OwnFailures {
   constructor(periodMs: number, countAtCrash: number | undefined, now: number) {
     this.#periodMs = periodMs
     this.#silenceMs = Math.max(silenceMsMin, 5 * periodMs)
-    this.#reachedAt = now + startMs
+    this.#reachedAt = this.#heardAt = now + startMs
     if (countAtCrash !== undefined) this.#fail(countAtCrash + 1, now)
   }
 
   /** Notes that DNS queries have arrived, so the link of this edge works even if no other edge is heard. */
   reached(now: number): void {
-    if (now - this.#reachedAt >= this.#silenceMs) this.#wasSilent = true
+    // The queries for small sites have gaps too, but an outage ends queries and frames at the same time.
+    if (now - this.#reachedAt >= this.#silenceMs)
+      this.#wasSilent = this.#reachedAt - this.#heardAt <= marginMs
     this.#reachedAt = Math.max(this.#reachedAt, now)
   }
 
@@ -42,6 +47,11 @@ export class OwnFailures {
     this.reached(now)
     if (this.#wasSilent) this.#silenceEndedAt = now
     this.#wasSilent = false
+    this.#heardAt = Math.max(this.#heardAt, now)
+  }
+
+  hearsNobody(now: number): boolean {
+    return now - this.#heardAt >= this.#silenceMs
   }
 
   /** Notes that this edge has refuted a suspicion. */
