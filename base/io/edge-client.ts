@@ -169,8 +169,9 @@ export async function requestEdge(
   if (response !== undefined) return response
   if (peerKey !== undefined) {
     const { totalMs = dialMs, connectMs = totalMs, headers = {} } = options
-    // On a detour the caller is this edge, so requests on behalf of a person stay direct.
-    const detour = headers['authorization'] || headers[viewAsField] ? undefined : detourTo(peerKey)
+    // On a detour the caller is this edge, which needs no key. So requests on behalf of others must stay direct.
+    const isDirect = edge.isFromOutside || headers['authorization'] || headers[viewAsField]
+    const detour = isDirect ? undefined : detourTo(peerKey)
     if (detour) return through.request(url, { ...options, connect: detour, pool: `${peerKey} detour` })
     return untilDetour(peerKey, broken => {
       const signal = options.signal ? AbortSignal.any([options.signal, broken]) : broken

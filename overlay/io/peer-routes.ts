@@ -39,7 +39,7 @@ const knocks = { count: 16, everyMs: 200 }
 /** Silence after which relays are tried. A circuit gets longer, because it may queue behind others. */
 const silenceMs = { direct: 1500, relayed: 5000 }
 /** Further silence after which connections close without a circuit. After an outage, TCP retransmits too late. */
-const outageMs = 3000
+const outageMs = 9000
 const relaysTriedMax = 3
 const pauseMs = 1000
 const reviewMs = 2000
@@ -125,9 +125,11 @@ export class PeerRoutes {
     const heard = first<unknown>([...knock(address, signal), ...direct.map(one => ping(one, signal))])
     const relayed = first(circuits.map(one => ping(one, signal)))
     if (await within(realClock, silenceMs.direct, heard)) return
+    const heardLater = within(realClock, outageMs, heard)
     const kept = await within(realClock, silenceMs.relayed, relayed)
     const circuit = kept ?? (await first(this.#dialCircuits(peer, signal)))
-    if (await within(realClock, circuit ? 0 : outageMs, heard)) return
+    if (circuit === undefined) await heardLater
+    if (await within(realClock, 0, heard)) return
     // Their requests fail, and callers repeat only those that are safe to repeat.
     for (const one of kept ? direct : before) one.abort(new Error('the route to the peer is broken'))
     this.#note(peer)
