@@ -4,8 +4,9 @@ import { watchKeyHolders } from './key-holders.ts'
 
 /** One letter per edge. */
 function open(isPrivate: boolean, start: { live: string }) {
-  const world = { ...start, registered: 'abc', excluded: '', now: 0 }
-  const edges = (key: 'live' | 'registered') => () => [...world[key]].map(peer => ({ peer }))
+  const world = { ...start, registered: 'abc', excluded: '', moved: '', now: 0 }
+  const edges = (key: 'live' | 'registered') => () =>
+    [...world[key]].map(peer => ({ peer, address: world.moved.includes(peer) ? 'new' : 'old' }))
   let onChange = (): void => {}
   const network = {
     liveEdges: edges('live'),
@@ -27,6 +28,10 @@ test('an edge that has left DNS gets keys for ten minutes, unless it is removed 
   assert.equal(after({ registered: 'ac' }), 'ac')
   assert.equal(after({ now: 600_000 }), 'c')
   assert.equal(open(false, { live: 'abc' })({ live: 'ac', excluded: 'b' }), 'ac')
+})
+
+test('an edge that registers another address gets no keys for it', () => {
+  assert.equal(open(false, { live: 'abc' })({ live: 'ac', moved: 'b' }), 'ac')
 })
 
 test('an edge that DNS has not named yet gets keys only in a private network', () => {

@@ -16,14 +16,19 @@ const lastVisitorsMs = 600_000
 
 /** A team trusts all its edges. Another operator's must be in DNS, or have left it lately. */
 export function watchKeyHolders(network: Network, { isPrivate, isExcluded, now }: Options) {
-  const visitedUntil = new Map<PeerId, number>()
+  const lastLive = new Map<PeerId, { readonly edge: LiveEdge; readonly until: number }>()
   let live = network.liveEdges()
   network.onChange(() => {
-    for (const { peer } of live) visitedUntil.set(peer, now() + lastVisitorsMs)
+    for (const edge of live) lastLive.set(edge.peer, { edge, until: now() + lastVisitorsMs })
     live = network.liveEdges()
   })
   return (peer: PeerId): LiveEdge | undefined => {
-    const mayBeUnlisted = isPrivate || (now() < (visitedUntil.get(peer) ?? 0) && !isExcluded(peer))
-    return (mayBeUnlisted ? network.registered() : live).find(edge => edge.peer === peer)
+    const listed = (isPrivate ? network.registered() : live).find(edge => edge.peer === peer)
+    const { edge, until = 0 } = lastLive.get(peer) ?? {}
+    if (listed !== undefined || now() >= until || isExcluded(peer)) return listed
+    // Owners admit edges by address, and anybody can register any address. Only the former one was proved.
+    return network.registered().some(one => one.peer === peer && one.address === edge!.address)
+      ? edge
+      : undefined
   }
 }
