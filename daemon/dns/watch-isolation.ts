@@ -2,6 +2,7 @@
 
 import { connect } from 'node:net'
 import { isDeepStrictEqual } from 'node:util'
+import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { contentFor } from '../../services/content/content-for.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
@@ -27,6 +28,8 @@ export interface IsolationSources {
 
 /** Covers one lost SYN, which TCP repeats after a second (RFC 6298 §2.1). */
 const connectMs = 2500
+/** Routes are seldom broken for longer, and a last survivor must not stay slow. */
+const isolatedMsMax = 3_600_000
 
 /** Returns a function that has the same result until `onChange` is called. */
 export function watchIsolation(
@@ -45,13 +48,16 @@ export function watchIsolation(
     return versions.known(label)?.root === root && versions.known(label)!.isStatic === true
   }
   let isolation = noIsolation
+  let since: number | undefined
   const turn = async (): Promise<void> => {
     const heard = heardPeers(overlay)
     const ignored = new Set([overlay.peer, ...overlay.departed()])
     const others = mayBeTestRestore() ? [] : network.registered().filter(({ peer }) => !ignored.has(peer))
     const unheard = overlay.hearsNobody() ? others : others.filter(({ peer }) => !heard.has(peer))
-    const hearsNobody = unheard.length === others.length
-    const found = await findIsolation({ unheard, hearsNobody, stores, isStatic, isUnreachable })
+    const heardCount = others.length - unheard.length
+    const present = await findIsolation({ unheard, heardCount, stores, isStatic, isUnreachable })
+    since = isDeepStrictEqual(present, noIsolation) ? undefined : (since ?? realClock.now())
+    const found = realClock.now() - (since ?? 0) < isolatedMsMax ? present : noIsolation
     if (isDeepStrictEqual(found, isolation)) return
     const { isAlone, sitesWithoutData } = (isolation = found)
     const fields = { isAlone, sitesWithoutData: sitesWithoutData.size }

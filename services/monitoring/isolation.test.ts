@@ -8,7 +8,7 @@ async function find(others: string, heard: string, unreachable: string, replicas
   let connections = 0
   const { isAlone, sitesWithoutData } = await findIsolation({
     unheard: [...others].flatMap(peer => (heard.includes(peer) ? [] : ({ peer } as LiveEdge))),
-    hearsNobody: heard === '',
+    heardCount: heard.length,
     stores: () => ['shop', 'blog'].map(label => ({ label, members: [...replicas] })),
     isStatic: label => label === 'blog',
     async isUnreachable({ peer }) {
@@ -35,6 +35,7 @@ test('an edge gives way only to unreachable edges that could do better', async (
     ['two and two, without the store', 'bcd', 'b', 'cd', 'acd', 'shop'],
     ['two and two, with the store', 'bcd', 'b', 'cd', 'abc', ''],
     ['alone, with the only replica', 'bc', '', 'bc', 'a', 'alone'],
+    ['two of five machines have died with the store', 'bcde', 'bc', 'de', 'ade', ''],
     ['most registered edges are gone', 'bcdefg', 'b', 'cdefg', 'abc', ''],
   ]
   for (const [name, others, heard, unreachable, shop, expected] of rows)

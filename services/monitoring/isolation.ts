@@ -23,7 +23,8 @@ export const noIsolation: Isolation = { isAlone: false, sitesWithoutData: new Se
 interface Sources {
   /** Registered edges that gossip suspects or has lost, unless they have announced their stop. */
   readonly unheard: readonly LiveEdge[]
-  readonly hearsNobody: boolean
+  /** Number of the other registered edges. */
+  readonly heardCount: number
   readonly stores: () => readonly StoreReplicas[]
   /** Whether visitors get only files, as when a store is for Redis clients. False while that is unknown. */
   readonly isStatic: (label: string) => boolean
@@ -35,8 +36,10 @@ const askedMax = 32
 
 /** Opens connections only to edges that could change the result. */
 export async function findIsolation(sources: Sources): Promise<Isolation> {
-  const { unheard, hearsNobody, isStatic, isUnreachable } = sources
-  if (unheard.length === 0) return noIsolation
+  const { unheard, heardCount, isStatic, isUnreachable } = sources
+  // If this edge is among a majority, the rest is more likely dead than cut off.
+  if (heardCount >= unheard.length) return noIsolation
+  const hearsNobody = heardCount === 0
   const stores = sources.stores().filter(store => isMostlyAt(store, unheard) && !isStatic(store.label))
   const replicas = new Set(stores.flatMap(({ members }) => members))
   const mayBeAlone = hearsNobody && unheard.length >= 2

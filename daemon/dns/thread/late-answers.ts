@@ -54,7 +54,13 @@ export class LateAnswers {
     this.#waiting++
     await new Promise<void>(resolve => this.#clock.after(delayMs, resolve))
     this.#waiting--
-    const renewed = this.#view.edges === edges ? answer : renew()
-    return renewed && new Uint8Array(renewed)
+    if (this.#view.edges === edges) return answer
+    try {
+      const renewed = renew()
+      return renewed && new Uint8Array(renewed)
+    } catch {
+      // The answer may need the main thread by now. The resolver asks again.
+      return undefined
+    }
   }
 }

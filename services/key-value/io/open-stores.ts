@@ -55,6 +55,7 @@ export interface Stores {
   /** Whether a key-value store has no keys, and would be created by a read. */
   readonly isUnused: (space: string) => Promise<boolean>
   readonly homeOf: (label: string) => string | undefined
+  /** Returns the replicas of the stores that live versions use, without those of previews. */
   readonly replicas: () => StoreReplicas[]
   readonly attach: ConnectionOptions['attach']
   /** Removes all traces of a store from this edge. */
@@ -162,7 +163,8 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
       logs.spaces().flatMap(space => {
         const { pointer } = logs.of(space)
         const isUsed = pointer?.index && !isFormerSpace(host.tenures, space) && !ownServerOf(space)
-        return isUsed ? { label: labelOfSpace(space), members: pointer.members } : []
+        const isLive = [undefined, 'databases', 'objects'].includes(space.split(' ')[1])
+        return isUsed && isLive ? { label: labelOfSpace(space), members: pointer.members } : []
       }),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))
