@@ -35,9 +35,7 @@ export class MuxedStream extends Duplex implements ChannelStream {
     this.#stream = stream
     this.#reply = skip && { skip, received: Buffer.alloc(0) }
     stream.addEventListener('message', ({ data }) => {
-      this.#idleTimer?.refresh()
-      clearTimeout(this.#overdueTimer)
-      this.#overdueTimer = undefined
+      this.noteReceived()
       // Joining the parts would copy them.
       for (const part of data instanceof Uint8Array ? [data] : data) this.#receive(part)
       if (!this.#isResuming) this.#pauseIfFull()
@@ -74,9 +72,7 @@ export class MuxedStream extends Duplex implements ChannelStream {
 
   override _writev(chunks: { chunk: Uint8Array }[], done: (error?: Error) => void): void {
     const stream = this.#stream
-    this.#idleTimer?.refresh()
-    if (stream.direction === 'outbound')
-      this.#overdueTimer ??= setTimeout(() => this.emit('overdue'), overdueMs).unref()
+    this.noteSent()
     try {
       stream.send(chunks.length === 1 ? chunks[0]!.chunk : Buffer.concat(chunks.map(({ chunk }) => chunk)))
     } catch (error) {
@@ -97,9 +93,7 @@ export class MuxedStream extends Duplex implements ChannelStream {
   }
 
   override _final(done: (error?: Error) => void): void {
-    // libp2p does not report an end that arrives while it reads the name of the protocol.
-    if (this.#reply !== undefined) this.once('accepted', () => this._final(done))
-    else this.#stream.close().then(() => done(), done)
+    this.closeShared(done)
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -107,6 +101,24 @@ export class MuxedStream extends Duplex implements ChannelStream {
     clearTimeout(this.#overdueTimer)
     this.#stream.abort(error ?? new Error('the stream is no longer needed'))
     done(error)
+  }
+
+  protected closeShared(done: (error?: Error) => void): void {
+    // libp2p does not report an end that arrives while it reads the name of the protocol.
+    if (this.#reply !== undefined) this.once('accepted', () => this.closeShared(done))
+    else this.#stream.close().then(() => done(), done)
+  }
+
+  protected noteSent(): void {
+    this.#idleTimer?.refresh()
+    if (this.#stream.direction === 'outbound')
+      this.#overdueTimer ??= setTimeout(() => this.emit('overdue'), overdueMs).unref()
+  }
+
+  protected noteReceived(): void {
+    this.#idleTimer?.refresh()
+    clearTimeout(this.#overdueTimer)
+    this.#overdueTimer = undefined
   }
 
   #receive(part: Uint8Array): void {

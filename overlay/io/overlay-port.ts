@@ -23,6 +23,7 @@ import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { ChannelStream } from './channel-stream.ts'
 import { SocketConnection } from './socket-connection.ts'
+import { keepCongestionWindow } from './warm-connections.ts'
 
 export interface PortOptions {
   readonly key: KeyObject
@@ -72,6 +73,7 @@ export class OverlayPort {
     const socket = this.#track(connectTls({ host, port, ...pinnedOptions(this.#options.key) }))
     try {
       await once(socket, 'secureConnect', { signal })
+      keepCongestionWindow(socket)
       if (remotePeerOf(socket) === peer) return socket
       throw new Error('the server has another key')
     } catch (error) {
@@ -167,6 +169,7 @@ export class OverlayPort {
         clearTimeout(deadline)
         return void this.upgradeInbound(socket, multiaddrOf(socket.remoteAddress!, socket.remotePort!))
       }
+      keepCongestionWindow(socket)
       const secure = new TLSSocket(socket, { isServer: true, ...pinnedOptions(this.#options.key) })
       secure.on('error', () => secure.destroy()).once('close', () => socket.destroy())
       secure.once('secure', () => {

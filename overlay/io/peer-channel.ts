@@ -17,10 +17,12 @@ import { FairShare } from '../../base/limits/fair-share.ts'
 import type { PeerId } from '../peer-id.ts'
 import { BulkStreams } from './bulk-streams.ts'
 import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
-import { type ChannelStream, MuxedStream, overdueMs } from './channel-stream.ts'
+import { type ChannelStream, overdueMs } from './channel-stream.ts'
 import { relayOf } from './circuits.ts'
 import type { OverlayPort } from './overlay-port.ts'
 import { hostOf, openingMs, PeerRoutes, type RouteOptions } from './peer-routes.ts'
+import { SpillingStream } from './spilling-stream.ts'
+import { Spills } from './spills.ts'
 import { channelProtocol, proposal, replyBytesMax, replyIn } from './stream-opening.ts'
 import { fetchWarmup, sendWarmup, warmupService } from './warm-connections.ts'
 
@@ -41,8 +43,11 @@ export interface ChannelService {
 
 interface StreamOptions {
   readonly timeoutMs?: number | undefined
-  /** Prefers a TLS connection. Only for protocols that mark the end of their data: a break may look like an end. */
-  readonly isBulk?: boolean | undefined
+  /**
+   * Prefers a TLS connection from the start, or with 'only' demands it. Only for protocols that mark the end of their
+   * data: a break may look like an end.
+   */
+  readonly isBulk?: boolean | 'only' | undefined
   /**
    * Returns the stream before the service has accepted it, which saves a round trip, except on a TLS connection.
    * A refusal destroys the stream with a Fault: the service has read nothing. After any other error, such as the
@@ -50,7 +55,7 @@ interface StreamOptions {
    * The first such stream also has its connection warmed up.
    */
   readonly isEager?: boolean | undefined
-  /** Refuses a connection through a relay. */
+  /** Refuses a connection through a relay, and never spills into a bulk stream. */
   readonly isDirect?: boolean
 }
 
@@ -76,6 +81,7 @@ export class PeerChannel {
   readonly #warmed = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)
   readonly #edgeStreams = new FairShare(edgeStreamsMax)
+  readonly #spills = new Spills(this)
   #routes: PeerRoutes | undefined
   #bulk: BulkStreams | undefined
 
@@ -90,7 +96,7 @@ export class PeerChannel {
     await node.handle(
       channelProtocol,
       (stream, from) =>
-        void this.#accept(new MuxedStream(stream), {
+        void this.#accept(new SpillingStream(stream), {
           peer: `${from.remotePeer}`,
           address: hostOf(from),
           isRelayed: relayOf(from) !== undefined,
@@ -144,12 +150,15 @@ export class PeerChannel {
         stopTimer()
         return stream.on('overdue', doubt)
       }
+      if (options.isBulk === 'only') throw new Error('no TLS connection was made')
       const muxed = await connection.newStream(channelProtocol, { signal })
-      stream = new MuxedStream(muxed, received => this.#skipReply(received, connection)).on('overdue', doubt)
+      const shared = new SpillingStream(muxed, received => this.#skipReply(received, connection))
+      stream = shared.on('overdue', doubt)
+      const maySpill = isDirect && !options.isDirect && !options.isBulk
       signal.throwIfAborted()
       stream.once('accepted', stopTimer).once('close', stopTimer).cork()
       stream.write(proposal)
-      writeMessage(stream, 0, opening)
+      writeMessage(stream, maySpill ? this.#spills.add(shared, peer) : 0, opening)
       stream.uncork()
       if (!options.isEager) await once(stream, 'accepted')
       else if (isDirect) this.#warmUp(peer, connection)
@@ -168,7 +177,7 @@ export class PeerChannel {
   #warmUp(peer: PeerId, connection: Connection): void {
     if (this.#warmed.has(connection)) return
     this.#warmed.add(connection)
-    fetchWarmup(async () => this.connect(peer, warmupService))
+    fetchWarmup(async () => this.connect(peer, warmupService, '', { isDirect: true }))
   }
 
   #skipReply(received: Buffer, connection: Connection): Buffer | undefined {
@@ -206,6 +215,8 @@ export class PeerChannel {
     const isAllowed = this.#admit(stream, from)
     const opening = isAllowed && (await readMessage(stream, openingBytesMax).catch(() => undefined))
     if (!opening) return void stream.destroy()
+    if (opening.id !== 0 && stream instanceof SpillingStream && this.#options.addressOf(from.peer))
+      this.#spills.add(stream, from.peer, opening.id)
     try {
       const [name = '', ...subject] = (fromUtf8(opening.payload) ?? '').split(' ')
       const service = this.#services.get(name)
