@@ -22,6 +22,7 @@ import { OriginCompression } from './origin-compression.ts'
 import type { PurgeKnowledge } from './other-edges.ts'
 import { forwardPublicly } from './public-urls.ts'
 import { answerAsShield, isForRelay } from './shield.ts'
+import { packed } from './shield-coding.ts'
 import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 
 export interface OriginPullOptions extends SiteOriginsOptions {
@@ -88,13 +89,13 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const settings = required(context, 'rules').proxy?.origins.get(origin)
     const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
     const changes = changesFor(context, target, knowsPurges)
-    if (request.isFromEdge && isForRelay(request)) {
-      // The other edge has decided that no stored response may answer.
-      const proxied = { ...changes.proxied, bypassesCache: true }
-      return chain({ ...context, request: withChanges(request, { ...changes, proxied }) })
+    if (request.isFromEdge) {
+      // For a relayed request, the other edge has decided that no stored response may answer.
+      const proxied = isForRelay(request) ? { ...changes.proxied, bypassesCache: true } : changes.proxied
+      const answer = chain({ ...context, request: withChanges(request, { ...changes, proxied }) })
+      return settings?.compress === false ? answer : andThen(answer, got => packed(request, got, compression))
     }
-    if (request.isFromEdge || target.keepsUrls)
-      return chain({ ...context, request: withChanges(request, changes) })
+    if (target.keepsUrls) return chain({ ...context, request: withChanges(request, changes) })
     if (settings === undefined) return forwardPublicly(context, target, chain, changes)
     const { otherNames, applyHeaders, compress } = settings
     // Compression reads bytes, and ranges are never compressed.

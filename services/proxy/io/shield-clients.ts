@@ -7,6 +7,7 @@ import { createOrigin, type OriginClient } from '../../../edge/io/origin/origin-
 import { originTimeouts } from '../../../edge/io/origin/origin-rules.ts'
 import { isRepeatable, type Origin } from '../../../edge/proxy/origin-messages.ts'
 import type { ShieldUse } from '../../../edge/proxy/other-edges.ts'
+import { acceptsPacked, unpacked } from '../../../edge/proxy/shield-coding.ts'
 import { isNamed, withChanges } from '../../../edge/semantics/message.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 
@@ -59,6 +60,7 @@ export class ShieldClients {
           return { failure: 'busy', what: 'too many requests are relayed' }
         if (use !== 'function') meter.count('origin.shielded')
         const fields = request.fields.filter(([name]) => !isNamed(name, purgesField))
+        if (use !== 'function') fields.push(acceptsPacked)
         const sending = (isRepeatable(request) ? shield.client : shield.onceClient).request(
           withChanges(request, { fields: [...fields, [purgesField, chosen.purges]] }),
         )
@@ -69,7 +71,7 @@ export class ShieldClients {
         }
         const outcome = await sending
         if ('failure' in outcome && outcome.failure === 'down') shield.skippedUntil = now() + skippedMs
-        return outcome
+        return 'failure' in outcome || use === 'function' ? outcome : unpacked(outcome)
       },
     }
   }

@@ -232,3 +232,58 @@ test('requests beyond the limit go directly, until others have ended', async t =
   }
   assert.equal(proxiesPassed().filter(count => count === 1).length, 2)
 })
+
+const prose = 'All work and no play makes a long page. '.repeat(5000)
+const sentBytes = (streams: Socket[]): number => streams.reduce((sum, one) => sum + one.bytesWritten, 0)
+
+test('text leaves the shield compressed, and reaches the visitor as the origin sent it', async t => {
+  const { edge, streams, seen, proxiesPassed } = await relayed(t, ({ url }, to) => {
+    to.setHeader('content-type', 'text/html').setHeader('etag', '"v1"')
+    to.setHeader('cache-control', url === '/cached' ? 'max-age=600' : 'no-store')
+    if (url === '/chunked') to.write('')
+    to.end(prose)
+  })
+  for (const path of ['/cached', '/cached', '/private', '/chunked']) {
+    const { text, headers } = await edge.send(path)
+    assert.ok(text === prose)
+    assert.deepEqual(
+      ['etag', 'content-length', 'content-encoding', 'x-inxt-packed'].map(name => headers[name]),
+      ['"v1"', path === '/chunked' ? undefined : `${prose.length}`, undefined, undefined],
+    )
+  }
+  assert.deepEqual(proxiesPassed(), [2, 2, 2])
+  assert.equal(seen[0]!.headers['te'], undefined)
+  assert.ok(sentBytes(streams) < prose.length / 10)
+})
+
+test('the shield does not compress what the owner or the origin has excluded', async t => {
+  for (const [compress, control] of [
+    [false, 'no-store'],
+    [true, 'no-transform'],
+  ] as const) {
+    const { edge, streams } = await relayed(
+      t,
+      (_, to) => to.setHeader('content-type', 'text/html').setHeader('cache-control', control).end(prose),
+      { site: { settings: { shield: true, compress } } },
+    )
+    assert.ok((await edge.send('/')).text === prose)
+    assert.ok(sentBytes(streams) > prose.length)
+  }
+})
+
+test('compressed text passes piece by piece, and ends at the origin when the visitor leaves', async t => {
+  const closed = Promise.withResolvers()
+  const { edge } = await relayed(t, (_, to) => {
+    to.setHeader('content-type', 'text/plain').once('close', closed.resolve).write('first')
+  })
+  const sent = request({
+    host: '127.0.0.1',
+    port: edge.port,
+    headers: { host: 'shop.example' },
+    agent: false,
+  })
+  const response: IncomingMessage = (await once(sent.end(), 'response'))[0]
+  assert.equal(`${(await once(response, 'data'))[0]}`, 'first')
+  response.destroy()
+  await closed.promise
+})
