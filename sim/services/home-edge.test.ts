@@ -184,6 +184,21 @@ test('the stores of a site wake together in one round trip, without an election'
       })
 })
 
+test('the engines of a site start while its stores wake, unless the last visit did not use them', () =>
+  inWorlds(3, 100, async world => {
+    const firstPageMs = async (...stores: string[]): Promise<number> => {
+      await world.clock.wait(100_000)
+      const startAt = world.clock.now()
+      for (const store of stores) assert.equal(await get(world, 0, store), 'kept')
+      return Math.round((world.clock.now() - startAt) / 100) * 100
+    }
+    for (const store of [space, databases]) await put(world, 0, 'kept', store)
+    world.startMs = 400
+    assert.equal(await firstPageMs(space, databases), 400)
+    assert.equal(await firstPageMs(space), 400)
+    assert.equal(await firstPageMs(space, databases), 800)
+  }))
+
 test('a leader that was replaced in its sleep answers with no old value', () =>
   inWorlds(3, 15, async world => {
     await put(world, 0, 'old')

@@ -60,6 +60,8 @@ export class Leader implements Leading {
   #announced = ''
   #usedAt: number
   #sleep: PromiseWithResolvers<void> | undefined
+  /** Whether a client has used the engine since its last early start. */
+  #wasUsed = false
   #isLeaving = false
   #hasEnded = false
 
@@ -99,6 +101,14 @@ export class Leader implements Leading {
     this.#sleep = undefined
   }
 
+  /** Starts the engine during the renewal, if clients used it before the sleep. Its replies wait for the lease. */
+  startEarly(): void {
+    if (!this.#wasUsed || this.isAsleep || this.#opening !== undefined || !this.#isAdmitted()) return
+    // A failure is logged, and ends this leader.
+    this.engine().catch(() => {})
+    this.#wasUsed = false
+  }
+
   append = (entries: readonly Omit<Entry, 'epoch'>[]): void => {
     if (this.#hasEnded) return
     if (entries.at(-1)?.kind !== 'more') this.#closeChange()
@@ -117,6 +127,7 @@ export class Leader implements Leading {
   /** Starts the engine if necessary. Faults: net/unreachable, net/limited. */
   engine(): Promise<RunningEngine> {
     this.#usedAt = this.#context.clock.now()
+    this.#wasUsed = true
     this.#opening ??= this.#open().catch(error => {
       if (!this.#hasEnded && isFault(error))
         this.#context.log.warn({ site: this.#options.space, what: error.message }, 'a store does not start')

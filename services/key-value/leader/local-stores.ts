@@ -94,7 +94,7 @@ export class LocalStores {
       case 'recover':
         return { isGranted: this.#recover(space, request.id) }
       default: {
-        if (this.#copies.get(space)?.needsRenewal) await this.#report(space, true)
+        if (this.#copies.get(space)?.needsRenewal) await this.#report(space, true, true)
         const leader = this.leaderOf(space)
         if (leader === undefined) return { result: await this.leaderless.run(space, request) }
         const starting = leader.engine().catch(error => {
@@ -184,10 +184,10 @@ export class LocalStores {
     return members === undefined || members.index < pointer.index || !members.list.includes(self)
   }
 
-  async #report(space: string, wakes: boolean): Promise<StoreReply> {
+  async #report(space: string, wakes: boolean, isForClient = false): Promise<StoreReply> {
     const engine = await within(this.#context.clock, selfTestWaitMs, this.#context.engines.format())
     if (engine !== undefined) this.#copies.get(space)?.useFormat(engine)
-    if (wakes && engine !== undefined) await this.#wake(space, engine)
+    if (wakes && engine !== undefined) await this.#wake(space, engine, isForClient)
     const log = this.#context.logs.of(space)
     const { state, members, last: position } = log
     const own = this.#copies.get(space)
@@ -224,11 +224,12 @@ export class LocalStores {
   }
 
   /** Also wakes the site's other stores that this edge led last, because a page often uses several. */
-  async #wake(space: string, format: number): Promise<void> {
+  async #wake(space: string, format: number, isForClient: boolean): Promise<void> {
     const { self, logs } = this.#context
     for (const other of storesOfSite(space))
       if (other !== space && logs.of(other).state?.vote.candidate === self) this.#copyOf(other)?.want(format)
     this.#copyOf(space)?.want(format)
+    if (isForClient) for (const one of storesOfSite(space)) this.#copies.get(one)?.startEngineEarly()
     await this.#copies.get(space)?.untilReady(electionWaitMs)
   }
 

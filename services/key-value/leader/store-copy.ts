@@ -121,6 +121,10 @@ export class StoreCopy {
     this.#carryOut(this.#replica.wake(clock.now()))
   }
 
+  startEngineEarly(): void {
+    this.#leader?.startEarly()
+  }
+
   /** Resolves when this edge serves clients, or after `waitMs`. */
   async untilReady(waitMs: number): Promise<void> {
     if (this.#isClosed || this.leader !== undefined) return
