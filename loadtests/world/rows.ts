@@ -6,6 +6,7 @@ import { oceanRow } from './ocean.ts'
 import { placementRow } from './placement.ts'
 import { restartRow } from './restart.ts'
 import type { Row } from './row.ts'
+import { shieldRow } from './shield.ts'
 import { steeringRow } from './steering.ts'
 
 const asia = ['Bangalore', 'Tokyo', 'Sydney'] as const
@@ -32,5 +33,6 @@ export const rows: readonly Row[] = [
   ...rowsOfFaults,
   restartRow(edges, 'Singapore', asia),
   oceanRow,
+  shieldRow,
   placementRow,
 ]

@@ -10,11 +10,13 @@ import {
   stubResolver,
 } from '../../test/harness/visitor.ts'
 import type { Resource } from './cdn.ts'
-import { timedVisit } from './timed-visit.ts'
+import { downloadRate, timedCalls, timedVisit } from './timed-visit.ts'
 
 /** `from` is one of the host's addresses. */
 const tasks = {
   timedVisit,
+  timedCalls,
+  downloadRate,
 
   /** Returns no addresses if the lookup fails. */
   lookUp(from: string, resolver: string, name: string): Promise<string[]> {

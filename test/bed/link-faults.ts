@@ -49,6 +49,18 @@ export function breakRoute(bed: Testbed, a: number, b: number): Undo {
   }
 }
 
+/** Drops a random share of the packets between two groups of machines, in each direction. */
+export function losePackets(bed: Testbed, a: readonly number[], b: readonly number[], percent: number): Undo {
+  const drop = (at: number, from: readonly number[]): Undo => {
+    const rule = `ip saddr { ${from.map(one => bed.address(one))} } numgen random mod 100 < ${percent} drop`
+    return addRules(bed, at, [`type filter hook input priority 0\n${rule}`])
+  }
+  const undos = [...a.map(at => drop(at, b)), ...b.map(at => drop(at, a))]
+  return () => {
+    for (const undo of undos) undo()
+  }
+}
+
 /** Puts nginx before the port, which answers 502 and speaks no TLS. */
 export function breakFront(bed: Testbed, machine: number, port: number, folder: string): Undo {
   return addFront(bed, machine, [port], folder, `server { listen ${frontPort(port)}; return 502; }`)
