@@ -352,7 +352,7 @@ export interface Peers {
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
   /** Encrypted, authenticated channel to the services of other edges. */
-  readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'>
+  readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'> & Partial<Pick<PeerChannel, 'routes'>>
   /** Signs with the key of this edge. The data must begin with a label that states its purpose. */
   readonly sign: Sign
   /** Returns false also for a malformed peer id. It does not check that the peer is a member. */

@@ -5,9 +5,10 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { edgeSecretFile, offerSecret } from '../../base/io/local-secret.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { isThisMachine } from '../../resolver/io/allowed-clients.ts'
+import { healthApi } from '../../services/health/api/health.ts'
 import { smokeTestApi } from '../../services/publish/api/smoke-test.ts'
 
-const paths = [edgeApi.status.path, smokeTestApi.visitsOfEdge.path]
+const paths = [edgeApi.status.path, smokeTestApi.visitsOfEdge.path, healthApi.tryOrigins.path]
 
 export function offerEdgeSecret(data: string, settings: Settings): void {
   const listening = settings['edge.listen'].split(',')

@@ -1,6 +1,7 @@
 // Connects the origins of the live versions to the health checks of an edge.
 
 import { LRUCache } from 'lru-cache'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { OriginState } from '../../edge/proxy/origin-state.ts'
 import type { RuleCache } from '../../edge/sites/rule-files.ts'
@@ -28,8 +29,8 @@ const loadMs = 30_000
 const askedMs = 600_000
 const askedMax = 1000
 const storedMs = 10_000
+const triedAtOnceMax = 32
 
-/** Returns a function that brings the origins of a site up to date. */
 export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginParts) {
   const { settings, sites, peers, clock, isPrivateNetwork } = host
   const { application: openApplication, connectTunnel, functions } = parts.services
@@ -78,9 +79,28 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
     },
   })
   checks.add(() => targets.targets())
-  return (label: string): Promise<void> => {
-    asked.set(label, true)
-    return targets.update(label)
+  return {
+    /** Brings the origins of a site up to date. */
+    update(label: string): Promise<void> {
+      asked.set(label, true)
+      return targets.update(label)
+    },
+    /** Checks each origin server once from this edge, and returns those that fail. */
+    async tryAll() {
+      const isOwn = (label: string) => sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self)
+      const labels = isPrivateNetwork ? SiteTargets.allSites(host).filter(isOwn) : []
+      await mapConcurrently(labels, triedAtOnceMax, label => targets.update(label))
+      const servers = targets
+        .targets()
+        .filter(({ about }) => isOwn(about.site!) && /^https?:/.test(about.target))
+      const found = await mapConcurrently(servers, triedAtOnceMax, async ({ about, probe }) => {
+        const result = await probe({ hasPassed: false })
+        return result?.state === 'failing'
+          ? { site: about.site, target: about.target, reason: result.reason }
+          : []
+      })
+      return found.flat()
+    },
   }
 }
 

@@ -1,12 +1,15 @@
 // The last step before an edge registers: opens its DNS and HTTP ports, and maps them on the router.
 
 import { toHex } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
 import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
+import { serve } from '../../edge/serve-route.ts'
 import type { Overlay } from '../../overlay/overlay.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext, ServiceContext } from '../../services/edge-context.ts'
+import { healthApi } from '../../services/health/api/health.ts'
 import { openStatusSecret } from '../../services/monitoring/status-secret.ts'
 import { createBlockSigner, type SignBlock } from '../../services/reputation/block-signer.ts'
 import { openVisitorKey } from '../../services/usage/io/visitor-key.ts'
@@ -89,6 +92,11 @@ async function httpSources(
   const { host, services } = sites
   const hasLocalSecret = await openStatusSecret(context)
   const hashVisitor = await openVisitorKey(host)
+  let origins: ReturnType<typeof checkOrigins>
+  const originRoutes = serve(healthApi.tryOrigins, async request => {
+    if (hasLocalSecret(request)) return { failing: await origins.tryAll() }
+    throw new Fault('access/denied', 'only a command on the server of this edge may check its origins')
+  })
   return {
     edge: {
       network,
@@ -118,7 +126,8 @@ async function httpSources(
           versions: content.versions,
           trust: early.trust,
         }
-        core.targets.updateWith(checkOrigins(host, early.checks, originParts))
+        origins = checkOrigins(host, early.checks, originParts)
+        core.targets.updateWith(origins.update)
       },
     },
     api: {
@@ -130,7 +139,7 @@ async function httpSources(
       preview: naming.previews?.add,
       logs: host.sites.logs,
       geography: core.clients,
-      routes: partRoutes(context, parts, dns),
+      routes: { ...partRoutes(context, parts, dns), origins: originRoutes },
       sign: signerFor(context, chain, network.overlay),
       dashboard: parts.dashboard?.forTeam,
       readWelcome: chain.builtIn ? undefined : openWelcome(context.settings, chain, host.clock),

@@ -128,6 +128,8 @@ export async function startEdge(t: TestContext, site: TestSite) {
       onPurge: apply => (applyPurge = apply),
       knowsPurges: () => true,
       shieldOf: async () => undefined,
+      checkWays: async () => undefined,
+      sparesOf: async () => [],
       ...site.otherEdges,
     },
     headMs: 60_000,

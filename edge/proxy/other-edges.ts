@@ -12,6 +12,12 @@ export type PurgeKnowledge = boolean | 'cut off'
  */
 export type ShieldUse = 'cache' | 'relay' | 'function'
 
+/** The way through the shield, compared with the direct one. `only` and `broken` mean that just one of them works. */
+export type ShieldWay = 'quicker' | 'slower' | 'detour' | 'only' | 'broken'
+
+/** Wait for a response after which the ways to its origin are checked. */
+export const lateMs = 1000
+
 export interface WebServerOfEdge {
   readonly site: string
   /** Address of the edge in front of the web server. */
@@ -32,6 +38,10 @@ export interface OtherEdges {
    * the address of an edge, or true for the one nearest to the origin.
    */
   shieldOf(label: string, origin: string, choice: string | true, use: ShieldUse): Promise<Origin | undefined>
+  /** Compares the ways to an origin again. Returns undefined if this edge has only the direct one. */
+  checkWays(label: string, origin: string, choice: string | true): Promise<ShieldWay | undefined>
+  /** Returns the addresses of edges that may have stale copies, if no edge is the shield. */
+  sparesOf(label: string, origin: string, choice: string | true): Promise<string[]>
   /** Opens a connection to a web server that listens only on the machine of another edge. */
   readonly connectWebServer?: (server: WebServerOfEdge) => Promise<Duplex>
 }

@@ -7,6 +7,7 @@ import { createOrigin } from '../io/origin/origin-client.ts'
 import { serveHttp } from '../io/server.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { type Handler, withChanges } from '../semantics/message.ts'
+import type { ShieldWay } from './other-edges.ts'
 
 /** Starts an origin, a shield that serves the version `root`, and an edge that uses it. */
 async function shielded(t: TestContext, answer: RequestListener, root = 'root', pull = {}) {
@@ -105,4 +106,78 @@ test('an edge does not take a slice without a lifetime with which a shield of 0.
   const { send } = await startEdge(t, { origin, settings: { shield: true }, otherEdges })
   assert.equal((await send('/file', { headers: { range: 'bytes=0-0' } })).status, 503)
   assert.equal(seen.length, 1)
+})
+
+/** Starts an edge whose first way is silent until the check has returned `verdict`. */
+async function withLateWay(t: TestContext, first: 'shield' | 'origin', verdict: ShieldWay) {
+  const checked = Promise.withResolvers<void>()
+  const serve = (name: string) =>
+    startOrigin(t, async (from, to) => {
+      const isLost = name === first && verdict !== 'quicker' && from.method === 'GET'
+      if (name === first) await checked.promise
+      if (!isLost) to.writeHead(200, name === 'shield' ? { 'x-inxt-shield': 'root' } : {}).end(name)
+    })
+  const [origin, shield] = [await serve('origin'), await serve('shield')]
+  const way = createOrigin({ url: shield.url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000 })
+  t.after(() => way.close())
+  let usesShield = first === 'shield'
+  const otherEdges = {
+    shieldOf: async () => (usesShield ? way : undefined),
+    async checkWays() {
+      usesShield = verdict !== 'broken'
+      checked.resolve()
+      return verdict
+    },
+  }
+  const { send } = await startEdge(t, { origin: origin.url, settings: { shield: true }, otherEdges })
+  return { send, count: () => origin.seen.length + shield.seen.length }
+}
+
+for (const [first, verdict, answeredBy] of [
+  ['shield', 'broken', 'origin'],
+  ['origin', 'only', 'shield'],
+  ['shield', 'quicker', 'shield'],
+  ['origin', 'quicker', 'origin'],
+] as const)
+  test(`a late GET to the ${first} is answered by the ${answeredBy} after "${verdict}", and a POST stays`, async t => {
+    const [page, form] = [await withLateWay(t, first, verdict), await withLateWay(t, first, verdict)]
+    const answers = await Promise.all([page.send('/'), form.send('/', { method: 'POST' })])
+    assert.deepEqual(
+      answers.map(({ text }) => text),
+      [answeredBy, first],
+    )
+    assert.deepEqual([page.count(), form.count()], [first === answeredBy ? 1 : 2, 1])
+  })
+
+test('without a shield, the first edge that has a copy serves it while the origin is down', async t => {
+  const origin = await startOrigin(t, (_, to) => to.end())
+  origin.server.close()
+  const edges = await Promise.all(
+    ['without', 'with', 'unasked'].map(name =>
+      startOrigin(t, ({ url }, to) =>
+        name === 'without' || url !== '/page'
+          ? to.writeHead(502).end()
+          : to.writeHead(200, { 'x-inxt-shield': 'root' }).end(name),
+      ),
+    ),
+  )
+  const ways = new Map(
+    edges.map(({ url }) => [url, createOrigin({ url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000 })]),
+  )
+  t.after(() => Promise.all([...ways.values()].map(way => way.close())))
+  const { send } = await startEdge(t, {
+    origin: origin.url,
+    settings: { shield: true },
+    otherEdges: {
+      sparesOf: async () => [...ways.keys()],
+      shieldOf: async (_label, _origin, edge) => ways.get(`${edge}`),
+    },
+  })
+  assert.equal((await send('/page')).text, 'with')
+  assert.equal((await send('/page', { method: 'POST' })).status, 502)
+  assert.deepEqual(
+    edges.map(({ seen }) => seen.length),
+    [1, 1, 0],
+  )
+  assert.equal((await send('/other')).status, 502)
 })

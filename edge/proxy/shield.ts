@@ -4,14 +4,20 @@
 // The shield gets the visitor's request, and applies the site's cache rules itself. Request and response name the
 // version of the site. If the shield declines or cannot connect, this edge contacts the origin directly. If it dies,
 // this edge does so only with a repeatable request. A request that the origin has failed to answer is not sent again.
+//
+// A late or failed request has both ways checked. If only the other one works, a repeatable request changes to it.
 
+import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { isFault } from '../../base/fault.ts'
+import type { Clock } from '../../base/io/clock.ts'
 import { isPublic } from '../cache/credentials.ts'
 import { freshnessOf, noHeuristic } from '../cache/response-age.ts'
 import { isOffered } from '../cache/storable.ts'
 import { failed, originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard, noBody } from '../semantics/body.ts'
+import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import {
   type Answer,
   emptyResponse,
@@ -36,13 +42,13 @@ import {
   shieldField,
   wasSent,
 } from './origin-messages.ts'
-import type { ShieldUse } from './other-edges.ts'
+import { lateMs, type ShieldUse, type ShieldWay } from './other-edges.ts'
 
-interface ShieldOptions {
+interface ShieldOptions extends Pick<Clock, 'now' | 'after'> {
   /** Returns undefined if this edge is the shield, or if there is none for this use. */
   readonly find: (use: ShieldUse) => Promise<Origin | undefined>
+  readonly check: () => Promise<ShieldWay | undefined>
   readonly name: string
-  readonly now: () => number
 }
 
 /** Follows the version in a relayed request. */
@@ -53,33 +59,83 @@ const carefulField: Field = ['x-inxt-credentials', 'private']
 export const processing = 102
 export const relayedMethods = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/
 
-export function throughShield({ find, name, now }: ShieldOptions): IngressStep {
+export function throughShield(options: ShieldOptions): IngressStep {
+  const { find, check } = options
   return async (context, next) => {
     const { request } = context
     const use = useOf(context)
     const shield = use && (await find(use))
-    if (shield === undefined) return next(context)
-    const visit = { ...context, request: withChanges(request, { target: request.proxied!.publicTarget }) }
-    const { root } = required(context, 'site')
-    const sent = await originRequest(visit, { name, passesHost: true })
-    const beganAt = now()
-    const outcome = await askShield(
-      shield,
-      sent,
-      use === 'relay' ? root + relayMark : root,
-      answer =>
-        fieldValue(answer.fields, shieldField) === root &&
-        (use === 'relay' || !mayBePersonal(answer, request)),
+    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    if (cancellation.reason !== undefined) throw cancellation.reason
+    cancellation.watch({ cancelled: reason => canceller.cancel(reason!) })
+    const attempt = { ...context, request: withChanges(request, {}, canceller) }
+    const answer = Promise.resolve(shield ? send(attempt, next, shield, options) : next(attempt))
+    const early = await within(options, lateMs, answer)
+    if (early?.isOriginUnreachable) void check()
+    if (early !== undefined) return early
+    const way = await Promise.race([answer, check()])
+    const mayRepeat = use && /^(GET|HEAD)$/.test(request.method) && announcesContent(request) === false
+    if (!mayRepeat || way !== (shield ? 'broken' : 'only')) return answer
+    const other = shield ? undefined : await find(use)
+    if (!shield && !other) return answer
+    canceller.cancel(new Error('The request has changed its way.'))
+    answer.then(
+      late => discard(late.body),
+      () => {},
     )
-    if ('unsent' in outcome)
-      return next({ ...context, request: withChanges(request, { body: outcome.unsent ?? noBody }) })
-    if (request.trace) request.trace.origin = shield.name
-    if ('failure' in outcome) return failed(request, outcome)
-    if (request.trace) request.trace.originMs = now() - beganAt
-    const response = responseFrom(request, outcome, shield.name)
-    // It would describe the first request in every later hit.
-    return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
+    return other ? send(context, next, other, options) : next(context)
   }
+}
+
+/** Asks other edges for a stale copy. They are asked in turn, because each tries the origin first. */
+export function borrowCopies(
+  spares: () => Promise<(Origin | undefined)[]>,
+  options: ShieldOptions,
+): IngressStep {
+  const borrow = async (context: RequestContext, failure: IngressResponse) => {
+    for (const edge of await spares()) {
+      const response = edge && (await send(context, () => failure, edge, options))
+      if (response !== undefined && response !== failure) return response
+    }
+    return failure
+  }
+  return (context, next) =>
+    useOf(context) === 'cache'
+      ? andThen(next(context), response =>
+          response.isOriginUnreachable ? borrow(context, response) : response,
+        )
+      : next(context)
+}
+
+async function send(
+  context: RequestContext,
+  next: (context: RequestContext) => Answer,
+  shield: Origin,
+  { name, now, check }: ShieldOptions,
+): Promise<IngressResponse> {
+  const { request } = context
+  const use = useOf(context)
+  const visit = { ...context, request: withChanges(request, { target: request.proxied!.publicTarget }) }
+  const { root } = required(context, 'site')
+  const sent = await originRequest(visit, { name, passesHost: true })
+  const beganAt = now()
+  const outcome = await askShield(
+    shield,
+    sent,
+    use === 'relay' ? root + relayMark : root,
+    answer =>
+      fieldValue(answer.fields, shieldField) === root && (use === 'relay' || !mayBePersonal(answer, request)),
+  )
+  if ('unsent' in outcome) {
+    void check()
+    return next({ ...context, request: withChanges(request, { body: outcome.unsent ?? noBody }) })
+  }
+  if (request.trace) request.trace.origin = shield.name.replace('http://', 'shield:')
+  if ('failure' in outcome) return failed(request, outcome)
+  if (request.trace) request.trace.originMs = now() - beganAt
+  const response = responseFrom(request, outcome, shield.name)
+  // It would describe the first request in every later hit.
+  return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
 }
 
 /** `mark` is the value of the shield's field. Returns the body as `unsent` if this edge may still answer by itself. */

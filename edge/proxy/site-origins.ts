@@ -24,7 +24,7 @@ import type { OtherEdges, ShieldUse } from './other-edges.ts'
 import { type SlotOptions, withSlots } from './request-slots.ts'
 import { withRestartWait } from './restart-wait.ts'
 import { ServerState } from './server-states.ts'
-import { throughShield } from './shield.ts'
+import { borrowCopies, throughShield } from './shield.ts'
 import {
   type AcquireSlot,
   bothSlots,
@@ -126,7 +126,11 @@ export class SiteOrigins {
     if (shield && otherEdges) {
       const find = async (use: ShieldUse) =>
         use === 'relay' && shield !== true ? undefined : otherEdges.shieldOf(this.#label, url, shield, use)
-      steps.push(throughShield({ find, name, now }))
+      const check = () => otherEdges.checkWays(this.#label, url, shield)
+      const wayTo = (edge: string) => otherEdges.shieldOf(this.#label, url, edge, 'cache')
+      const spares = async () => Promise.all((await otherEdges.sparesOf(this.#label, url, shield)).map(wayTo))
+      const ways = { find, check, name, now, after }
+      steps.push(borrowCopies(spares, ways), throughShield(ways))
     }
     steps.push(overrideLifetime())
     return joinSteps<RequestContext, Answer>(steps, forwardToOrigin(options))

@@ -21,7 +21,9 @@ import { ShieldChoice } from './shield-choice.ts'
 export function openProxyService(host: Host, homeOf: (label: string) => string | undefined): Service {
   const { peers, settings, meter, clock, stack } = host
   const purges = new Purges(host, exchangeJson(host, 'purges'))
-  const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), origin => measureOrigin(host, origin))
+  const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), (...question) =>
+    measureOrigin(host, ...question),
+  )
   let pipeline: Handler | undefined
   serveAsShield(host, purges, () => pipeline)
   relayToWebServer(host)
@@ -48,11 +50,21 @@ export function openProxyService(host: Host, homeOf: (label: string) => string |
       },
       onPurge: apply => purges.onPurge(apply),
       resume: saved => purges.resume(saved),
+      checkWays: (...question) => choice.check(...question),
+      sparesOf: (...question) => choice.sparesOf(...question),
       knowsPurges: () => purges.knowsAll(),
       shieldOf: async (...question) => shields.wayTo(await chooseShield(...question), question[3]),
       connectWebServer,
       share: group =>
-        shareProxyService(group, { peers, answering, purges, chooseShield, connect, connectWebServer }),
+        shareProxyService(group, {
+          peers,
+          answering,
+          purges,
+          choice,
+          chooseShield,
+          connect,
+          connectWebServer,
+        }),
     },
     routes: serve(proxyApi.purge, checkPurgeKey(host), ({ params, body }) => {
       const { all, urls = [], prefixes = [], tags = [] } = body

@@ -53,23 +53,38 @@ test('all edges agree on a shield, keep it while it is about as near, and replac
   assert.deepEqual(await shields(), ['192.0.2.3'])
 })
 
+const origin = 'https://o.example'
+
 /** Three edges, of which `rttsMs` are the round trips to the origin. All are `betweenMs` apart. */
-function threeEdges(rttsMs: readonly number[], betweenMs = 100) {
+function threeEdges(rttsMs: readonly (number | undefined)[], betweenMs = 100) {
   const network = new TestNetwork()
   const exchange = new TestExchange()
   const measured: number[] = []
+  const brokenRoutes = new Map<string, string>()
   const start = (number: number) => {
     const host = network.start(number)
-    const peers = { ...host.peers, rttMs: () => betweenMs }
+    const channel = { routes: { broken: () => brokenRoutes } }
+    const peers = { ...host.peers, rttMs: () => betweenMs, nearest: (edges: unknown) => edges, channel }
     return new ShieldChoice(Object.assign(Object.create(host), { peers }), exchange.of(host), async () => {
       measured.push(number)
       return rttsMs[number - 1]
     })
   }
   const choices = [1, 2, 3].map(start)
-  const relays = () => choices.map(choice => choice.relayFor('shop', 'https://o.example')?.address)
-  return { network, choices, start, relays, measured }
+  const each = (ask: (choice: ShieldChoice) => Promise<{ address: string } | undefined>) =>
+    Promise.all(choices.map(async choice => (await ask(choice))?.address))
+  const relays = () => each(choice => choice.relayFor('shop', origin))
+  const shields = (wanted: string | true = true) => each(choice => choice.of('shop', origin, wanted))
+  /** Lets every edge learn and compare again. */
+  const settle = async (ms = 31_000) => {
+    await network.pass(ms, ms)
+    await shields()
+    await network.pass(200)
+  }
+  return { network, exchange, choices, start, relays, shields, settle, measured, brokenRoutes }
 }
+
+const [first, second, third] = ['192.0.2.1', '192.0.2.2', '192.0.2.3']
 
 test('an edge relays only if the shield is near the origin, and on the way there', async () => {
   const cases: [number[], number, (string | undefined)[]][] = [
@@ -80,10 +95,10 @@ test('an edge relays only if the shield is near the origin, and on the way there
   ]
   for (const [rttsMs, betweenMs, expected] of cases) {
     const { network, relays, measured } = threeEdges(rttsMs, betweenMs)
-    assert.deepEqual(relays(), [undefined, undefined, undefined])
+    await relays()
     for (const ms of [200, 40_000, 200]) {
       await network.pass(ms, ms)
-      assert.deepEqual(relays(), expected)
+      assert.deepEqual(await relays(), expected)
     }
     assert.deepEqual(measured.toSorted(), [1, 2, 3])
   }
@@ -104,5 +119,93 @@ test('the shield returns to the nearest edge, whichever edge chooses', async () 
       await network.pass(200)
     }
     assert.equal(await shield(), `192.0.2.${nearest}`)
+  }
+})
+
+test('the first check leaves a shield that has lost the origin, which gives up its role until it is back', async () => {
+  const rttsMs: (number | undefined)[] = [1, 100, 160]
+  const { choices, relays, shields, settle } = threeEdges(rttsMs)
+  await settle()
+  await settle(6000)
+  rttsMs[0] = undefined
+  assert.equal(await choices[2]!.check('shop', origin, true), 'broken')
+  assert.deepEqual([(await shields())[2], (await relays())[2]], [undefined, undefined])
+  assert.equal(await choices[0]!.check('shop', origin, true), 'only')
+  await settle()
+  assert.deepEqual(await shields(), [second, second, second])
+  rttsMs[2] = 120
+  await settle(700_000)
+  assert.deepEqual(await shields(), [second, second, undefined], 'the third edge avoids a long detour')
+  rttsMs[2] = 160
+  await settle(700_000)
+  assert.deepEqual(await relays(), [second, undefined, undefined])
+  rttsMs[0] = 1
+  for (let round = 0; round < 2; round++) await settle()
+  assert.deepEqual(await relays(), [undefined, first, first])
+})
+
+test('a slow origin changes nothing, and gets one handshake for a check', async () => {
+  const { choices, relays, shields, settle, measured } = threeEdges([1, 100, 160])
+  await settle()
+  await settle(6000)
+  measured.length = 0
+  const ways = await Promise.all([...choices, ...choices].map(choice => choice.check('shop', origin, true)))
+  assert.deepEqual([ways.slice(0, 3), measured], [[undefined, 'quicker', 'quicker'], [1]])
+  assert.deepEqual(
+    [await shields(), await relays()],
+    [
+      [first, first, first],
+      [undefined, first, first],
+    ],
+  )
+})
+
+test('an origin that is down for all keeps its shield', async () => {
+  const rttsMs: (number | undefined)[] = [1, 100, 160]
+  const { choices, shields, settle } = threeEdges(rttsMs)
+  await settle()
+  rttsMs.fill(undefined)
+  for (const ms of [6000, 31_000, 700_000]) {
+    await settle(ms)
+    for (const choice of choices) await choice.check('shop', origin, true)
+    assert.deepEqual(await shields(), [first, first, first])
+  }
+})
+
+test('the other edges are asked for copies only if none is the shield', async () => {
+  const spares = (rttMs?: number) => threeEdges([rttMs]).choices[1]!.sparesOf('shop', origin, true)
+  assert.deepEqual([(await spares()).toSorted(), await spares(1)], [[first, third], []])
+})
+
+test('an edge that the origin refuses relays even its first request, and stops once it is admitted', async () => {
+  const rttsMs = [1, 2, undefined]
+  const { relays, settle } = threeEdges(rttsMs, 2)
+  assert.deepEqual(await relays(), [undefined, undefined, first])
+  rttsMs[2] = 2
+  await settle()
+  assert.deepEqual(await relays(), [undefined, undefined, undefined])
+})
+
+test('a broken route to the shield is avoided, unless the edge has no other way', async () => {
+  const { relays, shields, settle, brokenRoutes } = threeEdges([1, 100, undefined])
+  await settle()
+  brokenRoutes.set(TestNetwork.peerOf(1), 'relay')
+  assert.deepEqual([(await shields()).slice(1), (await relays()).slice(1)], Array(2).fill([undefined, first]))
+  brokenRoutes.clear()
+  assert.deepEqual(await relays(), [undefined, first, first])
+})
+
+test('a named shield that does not answer is left, and tried again later', async () => {
+  const { network, exchange, choices, shields } = threeEdges([1, 100, 160])
+  exchange.cutOff.add(TestNetwork.peerOf(1))
+  assert.equal(await choices[2]!.check('shop', origin, first), 'broken')
+  exchange.cutOff.clear()
+  for (const [ms, expected] of [
+    [2000, undefined],
+    [4000, undefined],
+    [200, first],
+  ] as const) {
+    await network.pass(ms, ms)
+    assert.equal((await shields(first))[2], expected)
   }
 })

@@ -43,7 +43,7 @@ export const otherPaths = {
   'the request has a signature or a secret': paths(`
     /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders
     /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket> /inxt/visits
-    /inxt/partner/sites/<site>/<cid>`),
+    /inxt/partner/sites/<site>/<cid> /inxt/failing-origins`),
   'public, about the edges': paths(`
     /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned
     /v1/machines /routing/v1/peers/<id> /inxt/partner/ready /inxt/partner/epochs`),

@@ -51,7 +51,7 @@ import {
 import { installSandbox } from './install-engine.ts'
 import { keyFileIn, profileIn, rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, type SettingsFile } from './settings-file.ts'
-import { type Additions, awaitServing, reportSetup } from './setup-report.ts'
+import { type Additions, awaitServing, reportSetup, warnOfOrigins } from './setup-report.ts'
 import { prepareService, requireSystemd, type ServicePaths, startService } from './systemd-service.ts'
 
 export interface SetupOptions extends SettingOptions {
@@ -238,6 +238,8 @@ export class ServerSetup {
         awaitServing(settings, peerKeyOf(prepared.key), this.#isService, this.terminal),
       )
       await additions.afterStart?.()
+      // A container runs the set-up at each start.
+      if (addresses.builtIn && (isNew || !foreground)) await warnOfOrigins(settings)
       if (!hosting) return report(isChanged)
       const offered = this.terminal.step('this machine accepts applications', async () => {
         const offer = await awaitOffer(settings)

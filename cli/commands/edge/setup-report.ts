@@ -12,6 +12,7 @@ import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { offerWalletFile } from '../../../registry-contract/built-in/io/offer-keys.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { healthApi } from '../../../services/health/api/health.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { awaitZones } from './await-zones.ts'
@@ -41,6 +42,7 @@ interface Outcome extends DerivedSettings {
 /** Other edges notice a new one within seconds, and check its ports within a minute. */
 const servingMs = 180_000
 const selfTestMs = 60_000
+const originsMs = 60_000
 
 /** Resolves when DNS names the edge, and the registry has its present addresses. Fault net/unreachable. */
 export async function awaitServing(
@@ -89,6 +91,18 @@ export async function awaitServing(
       hint: `\`inxt doctor\` looks for the cause. ${isService ? logHint : ''}`.trim(),
     },
   )
+}
+
+/** The firewall of an origin may admit only the earlier edges. */
+export async function warnOfOrigins(settings: Settings): Promise<void> {
+  const answer = await callEdge(ownEndpoint(settings), healthApi.tryOrigins, { timeoutMs: originsMs }).catch(
+    withoutFault,
+  )
+  const addresses = [settings['edge.address'], settings['edge.ipv6']].filter(Boolean).join(' and ')
+  for (const { site, target, reason } of answer?.failing ?? [])
+    printWarning(
+      `the origin ${target} of ${site} fails from this server: ${reason}. If it has a firewall, admit ${addresses}.`,
+    )
 }
 
 const isSameIpv6 = (one: string, other: string): boolean => `${parseIpv6(one)}` === `${parseIpv6(other)}`

@@ -68,6 +68,13 @@ export const healthApi = defineRoutes({
       ),
     }),
   },
+  tryOrigins: {
+    method: 'GET',
+    path: '/inxt/failing-origins',
+    summary: 'Checks the origins of all sites from this edge. It needs the local secret of the edge.',
+    caller: 'anybody',
+    response: v.object({ failing: v.array(v.pick(targetHealth, ['site', 'target', 'reason'])) }),
+  },
   ofDomain: {
     method: 'GET',
     path: '/inxt/domains/<domain>/health',

@@ -19,7 +19,7 @@ async function bench(t: TestContext) {
   t.mock.method(realClock, 'now', host.clock.now)
   const chooseShield = t.mock.fn(async () => undefined)
   const answering = () => host.peers.members().map(({ peer }) => peer)
-  const noShield = { answering, chooseShield, connect: () => assert.fail() }
+  const noShield = { answering, chooseShield, choice: {} as never, connect: () => assert.fail() }
   shareProxyService(group, { peers: host.peers, purges, ...noShield, connectWebServer: () => assert.fail() })
   const { main, thread } = linkPair(t)
   group.add(main)

@@ -3,6 +3,7 @@
 
 import type { Duplex } from 'node:stream'
 import { LRUCache } from 'lru-cache'
+import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import {
   createEpoch,
@@ -13,17 +14,21 @@ import {
 import { type Link, topic } from '../../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
-import type { OtherEdges, WebServerOfEdge } from '../../../edge/proxy/other-edges.ts'
+import type { OtherEdges, ShieldWay, WebServerOfEdge } from '../../../edge/proxy/other-edges.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { Host } from '../../host.ts'
 import type { PurgeLease, Purges } from '../purges.ts'
+import type { ShieldChoice } from '../shield-choice.ts'
 import { type ChosenShield, ShieldClients } from './shield-clients.ts'
 
 type ShieldQuestion = Parameters<OtherEdges['shieldOf']>
+type OriginQuestion = Parameters<OtherEdges['checkWays']>
 
 const epochTopic = topic<undefined, Epoch>('proxy.epoch')
 const leaseTopic = topic<undefined, PurgeLease>('proxy.lease')
 const shieldTopic = topic<ShieldQuestion, ChosenShield | undefined>('proxy.shield')
+const checkTopic = topic<OriginQuestion, ShieldWay | undefined>('proxy.check')
+const sparesTopic = topic<OriginQuestion, string[]>('proxy.spares')
 const shieldStreams = streamTopic<PeerId>('proxy.connect')
 const webServerStreams = streamTopic<WebServerOfEdge>('proxy.webServer')
 const membersTopic = topic<readonly PeerId[]>('proxy.members')
@@ -38,6 +43,7 @@ interface MainParts {
   readonly answering: () => readonly PeerId[]
   readonly purges: Pick<Purges, 'lease'>
   readonly chooseShield: (...question: ShieldQuestion) => Promise<ChosenShield | undefined>
+  readonly choice: Pick<ShieldChoice, 'check' | 'sparesOf'>
   readonly connect: (peer: PeerId) => Promise<Duplex>
   readonly connectWebServer: (server: WebServerOfEdge) => Promise<Duplex>
 }
@@ -49,6 +55,8 @@ export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
     link.handle(epochTopic, () => epoch)
     link.handle(leaseTopic, () => purges.lease())
     link.handle(shieldTopic, question => chooseShield(...question))
+    link.handle(checkTopic, question => parts.choice.check(...question))
+    link.handle(sparesTopic, question => parts.choice.sparesOf(...question))
     serveStreams(link, shieldStreams, connect)
     serveStreams(link, webServerStreams, connectWebServer)
   })
@@ -82,6 +90,12 @@ export async function openWorkerProxyService({
       if (chosen === undefined) direct.set(key, true)
       return shields.wayTo(chosen, question[3])
     },
+    async checkWays(...question) {
+      const way = await link.call(checkTopic, question).catch(withoutFault)
+      if (way === 'only' || way === 'quicker') direct.clear()
+      return way
+    },
+    sparesOf: (...question) => link.call(sparesTopic, question),
     connectWebServer: server => openStream(link, webServerStreams, server),
   }
 }
