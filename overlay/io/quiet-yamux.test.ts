@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import type { StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
 import { MuxedStream } from './channel-stream.ts'
@@ -36,3 +37,17 @@ for (const [title, [sending, receiving]] of Object.entries(pairs))
     }
     assert.ok(received.equals(sent))
   })
+
+test('a connection may end in the moment in which a stream is opened', async () => {
+  const [near, far] = multiaddrConnectionPair({ delay: 50 })
+  const factory = quietYamux({ enableKeepAlive: false })()
+  const muxer = factory.createStreamMuxer(near) as StreamMuxer & { ping(): Promise<number> }
+  factory.createStreamMuxer(far)
+  // Once the library knows the round trip, it enlarges the window of a young stream, even of a closed one.
+  await muxer.ping()
+  const opening = muxer.createStream()
+  for (const one of [muxer, near]) one.abort(new Error('the direct route has returned'))
+  assert.equal((await opening).status, 'aborted')
+  // An uncaught exception would fail the test.
+  await setImmediate()
+})

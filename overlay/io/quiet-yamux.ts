@@ -22,6 +22,8 @@ function createMuxer(factory: StreamMuxerFactory, connection: MessageStream): St
   const withheldBytes = new WeakMap<Stream, number>()
   const send: MessageStream['send'] = frame => {
     if (frame.byteLength !== headerBytes) return connection.send(frame)
+    // The library updates a new stream in a microtask, where a closed connection would crash the edge.
+    if (connection.writeStatus !== 'writable') return false
     const header = Buffer.from(frame.subarray())
     const id = `${header.readUInt32BE(4)}`
     const stream = header.readUInt32BE(0) === plainWindowUpdate && muxer.streams.find(one => one.id === id)
