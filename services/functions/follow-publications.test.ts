@@ -10,7 +10,7 @@ import { readOptions } from './read-options.ts'
 test('the responsible edges run a task for each published site, and repeat it while content is missing', async () => {
   const clock = new TestClock()
   const registered: string[] = []
-  let failures = 2
+  const failures = [new Fault('content/missing', 'not here yet'), new DOMException('', 'TimeoutError')]
   const sites: Readonly<Record<string, string>> = {
     daily: '{ "crons": ["0 0 * * *"] }',
     late: '{ "crons": ["0 0 * * *"] }',
@@ -20,7 +20,7 @@ test('the responsible edges run a task for each published site, and repeat it wh
   }
   const files: SiteFiles = {
     async read(root, path) {
-      if (root === 'late' && failures-- > 0) throw new Fault('content/missing', 'not here yet')
+      if (root === 'late' && failures.length > 0) throw failures.pop()
       return new Map(root in sites ? [[path, utf8(sites[root]!)]] : [])
     },
   }

@@ -32,8 +32,9 @@ export function followPublications(options: PublicationOptions): (labels: Iterab
       try {
         await task({ label, root })
       } catch (error) {
-        if (!isFault(error)) onBug(error)
-        else if (error.code !== 'config/invalid' && attempts + 1 < attemptsMax)
+        const isLate = error instanceof DOMException && error.name === 'TimeoutError'
+        if (!isFault(error) && !isLate) onBug(error)
+        else if (!isFault(error, 'config/invalid') && attempts + 1 < attemptsMax)
           clock.after(pauseMs, () => add([label], attempts + 1))
       }
     }
