@@ -24,14 +24,17 @@ import type { Verify } from '../../overlay/signature.ts'
 import { type EdgeContext, overlayListenAddress } from '../../services/edge-context.ts'
 import { openOwnFailures } from './failure-file.ts'
 
-/** Throws `net/port-taken`. `onMembers` is called for every change of membership. */
+/**
+ * Throws `net/port-taken`. `onMembers` is called for every change of membership, and `onUnanswered` for a member that
+ * does not answer this edge's own pings.
+ */
 export async function openGossip(
   context: EdgeContext,
   at: Address,
   { id, sign }: Identity,
   verify: Verify,
   onMembers: () => void,
-  onIndirect: (peer: PeerId) => void,
+  onUnanswered: (peer: PeerId) => void,
 ): Promise<Gossip> {
   const { settings, log, meter, stack } = context
   const { failures, notePlannedStop } = await openOwnFailures(context)
@@ -67,10 +70,12 @@ export async function openGossip(
     if (event.kind === 'sampled') for (const listener of pingListeners) listener(event.member.id, event.rttMs)
     const effects = updateCoordinates(coordinates, membership, event, realClock.now())
     if (effects.length > 0) driver.run(effects)
+    // Otherwise TCP would still be backing off when the member returns.
+    if (event.kind === 'silent') onUnanswered(event.member.id)
     if (event.kind === 'refuted') failures.refuted(realClock.now())
     if (event.kind === 'placed' || event.kind === 'sampled') onHeard(realClock.now())
     else if (event.kind === 'refused') meter.count(`membership.refused.${event.reason}`)
-    else if (event.kind === 'indirect') onIndirect(event.member.id)
+    else if (event.kind === 'indirect') onUnanswered(event.member.id)
     else {
       const { id: peer, host, port } = event.member
       const level = ['joined', 'failed', 'left'].includes(event.kind) ? 'info' : 'debug'
