@@ -181,3 +181,19 @@ test('without a shield, the first edge that has a copy serves it while the origi
   )
   assert.equal((await send('/other')).status, 502)
 })
+
+test('a slow GET that the shield has declined is not repeated because the shield is broken', async t => {
+  let checks = 0
+  const late = Promise.withResolvers<void>()
+  const origin = await startOrigin(t, (_, to) => void late.promise.then(() => to.end('page')))
+  const shield = await startOrigin(t, (_, to) => to.writeHead(502).end())
+  const way = createOrigin({ url: shield.url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000 })
+  t.after(() => way.close())
+  const checkWays = async (): Promise<ShieldWay> => {
+    if (++checks === 2) setImmediate(late.resolve)
+    return 'broken'
+  }
+  const otherEdges = { shieldOf: async () => way, checkWays }
+  const { send } = await startEdge(t, { origin: origin.url, settings: { shield: true }, otherEdges })
+  assert.deepEqual([(await send('/once')).text, origin.seen.length], ['page', 1])
+})

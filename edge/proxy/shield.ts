@@ -51,6 +51,8 @@ interface ShieldOptions extends Pick<Clock, 'now' | 'after'> {
   readonly name: string
 }
 
+/** Time after which no further edge is asked for a copy. Each may wait for a connection to the origin. */
+const borrowMs = 8000
 /** Follows the version in a relayed request. */
 const relayMark = '; relay'
 /** A shield sends this field if its cache keeps the pages of users with cookies and API keys to themselves. */
@@ -69,15 +71,20 @@ export function throughShield(options: ShieldOptions): IngressStep {
     if (cancellation.reason !== undefined) throw cancellation.reason
     cancellation.watch({ cancelled: reason => canceller.cancel(reason!) })
     const attempt = { ...context, request: withChanges(request, {}, canceller) }
-    const answer = Promise.resolve(shield ? send(attempt, next, shield, options) : next(attempt))
+    let isDirect = false
+    const direct: typeof next = given => {
+      isDirect = true
+      return next(given)
+    }
+    const answer = Promise.resolve(shield ? send(attempt, direct, shield, options) : direct(attempt))
     const early = await within(options, lateMs, answer)
     if (early?.isOriginUnreachable) void check()
     if (early !== undefined) return early
     const way = await Promise.race([answer, check()])
     const mayRepeat = use && /^(GET|HEAD)$/.test(request.method) && announcesContent(request) === false
-    if (!mayRepeat || way !== (shield ? 'broken' : 'only')) return answer
-    const other = shield ? undefined : await find(use)
-    if (!shield && !other) return answer
+    if (!mayRepeat || way !== (isDirect ? 'only' : 'broken')) return answer
+    const other = isDirect ? await find(use) : undefined
+    if (isDirect && !other) return answer
     canceller.cancel(new Error('The request has changed its way.'))
     answer.then(
       late => discard(late.body),
@@ -93,7 +100,9 @@ export function borrowCopies(
   options: ShieldOptions,
 ): IngressStep {
   const borrow = async (context: RequestContext, failure: IngressResponse) => {
+    const endsAt = options.now() + borrowMs
     for (const edge of await spares()) {
+      if (options.now() > endsAt) break
       const response = edge && (await send(context, () => failure, edge, options))
       if (response !== undefined && response !== failure) return response
     }

@@ -209,3 +209,15 @@ test('a named shield that does not answer is left, and tried again later', async
     assert.equal((await shields(first))[2], expected)
   }
 })
+
+test('a quiet edge does not leave the shield for an old measurement of an origin that is down', async () => {
+  const rttsMs: (number | undefined)[] = [1, 2, 2]
+  const { choices, shields, settle } = threeEdges(rttsMs, 2)
+  await settle()
+  await settle(2000)
+  rttsMs.fill(undefined)
+  // The chooser has just chosen, so only the shield measures again.
+  await choices[0]!.check('shop', origin, true)
+  await settle()
+  assert.deepEqual(await shields(), [first, first, first])
+})

@@ -191,7 +191,7 @@ export class ShieldChoice {
     if (before === 'quicker' && !(await within(clock, Math.min(2 * firstMs + slackMs, waitMs), asking)))
       this.#ways.set(key, 'slower')
     const secondMs = (await asking)?.rttMs
-    if (secondMs === undefined && before === 'quicker') measuring = this.#rttTo(origin, true)
+    if (secondMs === undefined) measuring = this.#rttTo(origin, true)
     const way = wayOf(firstMs, secondMs, await measuring, before)
     this.#ways.set(key, way)
     return way
