@@ -33,11 +33,12 @@ export class OriginCompression {
   readonly #counts: SharedCounts
   readonly #runningKey: number
 
-  constructor({ compressed, counts }: OriginState, meter: Meter) {
+  /** Each `use` has its own limit of compressors. */
+  constructor({ compressed, counts }: OriginState, meter: Meter, use = 'compressions') {
     this.#meter = meter
     this.#compressed = compressed
     this.#counts = counts
-    this.#runningKey = counts.keyOf('compressions')
+    this.#runningKey = counts.keyOf(use)
     this.#keptBytesMax = compressed.memory.ring.byteLength / 4
   }
 

@@ -70,6 +70,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
   const { state, otherEdges, meter, tenureOf = label => label } = options
   const sites = new LRUCache<string, SiteOrigins>({ max: sitesMax })
   const compression = new OriginCompression(state, meter)
+  const packing = new OriginCompression(state, meter, 'packings')
   otherEdges?.onPurge?.((label, purge) => {
     state.storeOf(tenureOf(label)).purge(purgeMatcher(purge))
     meter.count('cache.purges')
@@ -93,7 +94,7 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
       // For a relayed request, the other edge has decided that no stored response may answer.
       const proxied = isForRelay(request) ? { ...changes.proxied, bypassesCache: true } : changes.proxied
       const answer = chain({ ...context, request: withChanges(request, { ...changes, proxied }) })
-      return settings?.compress === false ? answer : andThen(answer, got => packed(request, got, compression))
+      return settings?.compress === false ? answer : andThen(answer, got => packed(request, got, packing))
     }
     if (target.keepsUrls) return chain({ ...context, request: withChanges(request, changes) })
     if (settings === undefined) return forwardPublicly(context, target, chain, changes)

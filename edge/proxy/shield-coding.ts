@@ -17,8 +17,8 @@ import type { OriginCompression } from './origin-compression.ts'
 import type { OriginAnswer } from './origin-messages.ts'
 
 export const acceptsPacked: Field = ['TE', 'br']
-/** Marks a compressed body, with its original length or `unknown`. */
-const packedField = 'x-inxt-packed'
+/** Marks a compressed body, with its original length or `unknown`. Origins cannot send this hop-by-hop field. */
+const packedField = 'te'
 /** A smaller body saves at most two packets. */
 const sizeBytesMin = 4096
 

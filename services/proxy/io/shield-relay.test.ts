@@ -247,7 +247,7 @@ test('text leaves the shield compressed, and reaches the visitor as the origin s
     const { text, headers } = await edge.send(path)
     assert.ok(text === prose)
     assert.deepEqual(
-      ['etag', 'content-length', 'content-encoding', 'x-inxt-packed'].map(name => headers[name]),
+      ['etag', 'content-length', 'content-encoding', 'te'].map(name => headers[name]),
       ['"v1"', path === '/chunked' ? undefined : `${prose.length}`, undefined, undefined],
     )
   }
@@ -269,6 +269,12 @@ test('the shield does not compress what the owner or the origin has excluded', a
     assert.ok((await edge.send('/')).text === prose)
     assert.ok(sentBytes(streams) > prose.length)
   }
+})
+
+test('an origin cannot make an edge decompress its response', async t => {
+  const { edge, proxiesPassed } = await relayed(t, (_, to) => to.setHeader('te', 'unknown').end('plain'))
+  assert.equal((await edge.send('/')).text, 'plain')
+  assert.deepEqual(proxiesPassed(), [2])
 })
 
 test('compressed text passes piece by piece, and ends at the origin when the visitor leaves', async t => {
