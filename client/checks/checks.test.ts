@@ -179,6 +179,22 @@ test('an edge that leaves DNS before a stop is not taken for one behind a firewa
   assert.match(`${lineWith('alive')}`, /no other edge gets its gossip/)
 })
 
+test('a network that is split in halves is named as the cause', () => {
+  const linesWith = (hears: (edge: number, other: number) => boolean) => {
+    const reports = reportsOf({}, {}, {}, {}).map(({ edge, status }, i, all) => {
+      const heard = all.flatMap((other, j) => (hears(i, j) ? other.edge.address : []))
+      const members = heard.map(host => ({ ...status!.members[0]!, host, standing: 'alive' }))
+      return { edge, status: { ...status!, members, serving: heard } }
+    })
+    return checkEdges(reports, false).flatMap(({ what }) => (what.includes('split') ? what : []))
+  }
+  assert.equal(
+    linesWith((i, j) => i < 2 === j < 2)[0],
+    'DNS does not list 192.0.2.1: the network is split, and its gossip does not reach 192.0.2.3, 192.0.2.4',
+  )
+  assert.equal(linesWith((i, j) => i === j || i + j !== 1).length, 0)
+})
+
 test('in an open network, only its operator is told to repair a server', () => {
   const [silent] = checkEdges(reportsOf({}, {}, null), false)
   for (const own of [undefined, '192.0.2.1', '192.0.2.33'])

@@ -135,9 +135,13 @@ function whyUnlisted(
   if (isExcluded) return 'other edges received wrong data from it'
   if (closedPorts.length > 0) return `other edges cannot reach ${closedPorts.join(', ')}`
   const hears = (other: EdgeStatus): boolean =>
-    other.address !== address &&
     other.members.some(({ host, standing }) => host === address && standing === 'alive')
-  return all.length > 1 && !all.some(hears) ? 'it answers here, but no other edge gets its gossip' : undefined
+  const others = all.filter(other => other.address !== address)
+  const deaf = others.flatMap(other => (hears(other) ? [] : other.address))
+  if (2 * deaf.length <= others.length) return undefined
+  return deaf.length === others.length
+    ? 'it answers here, but no other edge gets its gossip'
+    : `the network is split, and its gossip does not reach ${deaf.slice(0, 8).join(', ')}`
 }
 
 /** On an open network, the caller checks that it can reach the chain. */
