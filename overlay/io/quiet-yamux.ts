@@ -4,6 +4,7 @@
 // the muxer and its connection adds the updates of a stream up, and sends their sum when it is worth a packet.
 
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+import type { AbstractMessageStream } from '@libp2p/utils'
 import { type YamuxMuxerInit, yamux } from '@libp2p/yamux'
 import { channelProtocol } from './stream-opening.ts'
 
@@ -23,7 +24,7 @@ function createMuxer(factory: StreamMuxerFactory, connection: MessageStream): St
   const send: MessageStream['send'] = frame => {
     if (frame.byteLength !== headerBytes) return connection.send(frame)
     // The library updates a new stream in a microtask, where a closed connection would crash the edge.
-    if (connection.writeStatus !== 'writable') return false
+    if ((connection as AbstractMessageStream).writeStatus !== 'writable') return false
     const header = Buffer.from(frame.subarray())
     const id = `${header.readUInt32BE(4)}`
     const stream = header.readUInt32BE(0) === plainWindowUpdate && muxer.streams.find(one => one.id === id)
