@@ -152,16 +152,26 @@ class Wires:
             return
         if source and target and self.group and self.group[source] != self.group[target]:
             return
-        due = time.monotonic()
-        if source and target:
-            for link in (self.uplinks.get(source), self.downlinks.get(target)):
-                if link:
-                    due = link.arrival(due, len(packet))
-                    if due is None:
-                        return
-            due += self.late[source - 1][target - 1]
+        now = time.monotonic()
+        if not (source and target):
+            return self.hold(now, target, packet)
+        sent = self.uplinks[source].arrival(now, len(packet)) if source in self.uplinks else now
+        if sent is None:
+            return
+        # A link must get its packets in the order of time. An early one would count as a queue for other senders.
+        if sent > now and target in self.downlinks:
+            return self.hold(sent, target, packet, source)
+        self.cross(sent, source, target, packet)
+
+    def cross(self, sent, source, target, packet):
+        due = self.downlinks[target].arrival(sent, len(packet)) if target in self.downlinks else sent
+        if due is not None:
+            self.hold(due + self.late[source - 1][target - 1], target, packet)
+
+    def hold(self, due, target, packet, source=None):
+        # With a source, the packet is still in the uplink of that machine.
         self.count += 1
-        heapq.heappush(self.queue, (due, self.count, target, packet))
+        heapq.heappush(self.queue, (due, self.count, target, packet, source))
 
     def deliver(self):
         # Returns the seconds until the next packet is due.
@@ -169,7 +179,10 @@ class Wires:
             left = self.queue[0][0] - time.monotonic()
             if left > 0:
                 return left
-            _, _, target, packet = heapq.heappop(self.queue)
+            due, _, target, packet, source = heapq.heappop(self.queue)
+            if source:
+                self.cross(due, source, target, packet)
+                continue
             try:
                 os.write(self.bed.ends[target], packet)
             except OSError:
