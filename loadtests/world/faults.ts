@@ -12,7 +12,7 @@ import { addressTtlS, type Cdn, data, download, type Resource, serverIn, untilSe
 import type { City } from './cities.ts'
 import { privateNetworkWithService } from './private-network.ts'
 import type { Line, Row, Scene } from './row.ts'
-import { browserCacheMs, type Client, failedOf, lastFailureS, type Visit, visitDuring } from './traffic.ts'
+import { type Client, failedOf, lastFailureS, type Visit, visitDuring } from './traffic.ts'
 import type { World } from './world.ts'
 
 export const edges = ['Frankfurt', 'New York', 'Singapore'] as const
@@ -21,8 +21,8 @@ const [homeCity, thirdCity, faultyCity] = edges
 
 /** An outage of the peer that is longer must be halved. */
 const longOutageS = 40
-/** The peer's 18 s for detection, the TTL and the minute of browsers, with a margin. */
-const recoveryS = 22 + addressTtlS + browserCacheMs / 1000
+/** Covers the TTL and the minute of browsers. */
+const faultS = 100
 const flap = { count: 4, downS: 15, upS: 10 }
 const crowdLink = { rttMs: 0, downMbps: 10, upMbps: 10, queueMs: 100, lossShare: 0 }
 const askEveryMs = 250
@@ -60,10 +60,10 @@ function cutOff({ bed }: World, cdn: Cdn, ...cities: City[]): void {
 const faults: readonly Fault[] = [
   {
     name: 'route',
-    note: `Only the route between ${homeCity} and ${faultyCity} breaks.`,
+    note: `Only the route between ${homeCity} and ${faultyCity} breaks, for ${faultS} s.`,
     inject(world, cdn) {
       cutOff(world, cdn, homeCity)
-      return seconds(recoveryS)
+      return seconds(faultS)
     },
     aim: {
       label: 'last failed visit, s (aim: 10)',
@@ -73,12 +73,12 @@ const faults: readonly Fault[] = [
   },
   {
     name: 'cut-off',
-    note: `${faultyCity} loses both other servers, but resolvers and visitors reach it.`,
+    note: `${faultyCity} loses both other servers for ${faultS} s, but resolvers and visitors reach it.`,
     // Their resolvers ask the name server in Singapore too.
     visitors: [...asia, 'London'],
     inject(world, cdn) {
       cutOff(world, cdn, homeCity, thirdCity)
-      return seconds(recoveryS)
+      return seconds(faultS)
     },
     aim: {
       label: `last failed new visitor, s (aim: ${addressTtlS + 15})`,
@@ -141,11 +141,11 @@ const faults: readonly Fault[] = [
   },
   {
     name: 'silence',
-    note: `The machine in ${faultyCity} falls silent.`,
+    note: `The machine in ${faultyCity} falls silent for ${faultS} s.`,
     nameServers: [homeCity, thirdCity],
     async inject(world, cdn) {
       await world.setSilent(serverIn(cdn, faultyCity), true)
-      await seconds(recoveryS)
+      await seconds(faultS)
     },
     aim: {
       label: 'out of DNS after, s (aim: 3)',

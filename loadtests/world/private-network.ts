@@ -6,7 +6,7 @@ import { invitationFor, resumePrivateEdge, runInxt, startPrivateEdge } from '../
 import { outputOf, type Started, stopProcess } from '../../test/harness/processes.ts'
 import { type Cdn, type CdnKind, page } from './cdn.ts'
 import type { City } from './cities.ts'
-import { joinAsService, type ServiceEdge } from './service-edge.ts'
+import { joinAsService, type ServiceEdge } from './systemd-edge.ts'
 import type { Host, World } from './world.ts'
 
 const suffix = 'private.example.org'

@@ -18,6 +18,8 @@ export interface Visit {
   /** Start of the visit, in seconds since that of the event. */
   readonly atS: number
   readonly addresses: readonly string[]
+  readonly lookUpMs: number
+  readonly totalMs: number
   /** Absent if the visit worked. */
   readonly failure?: string | undefined
 }
@@ -28,7 +30,7 @@ export const browserCacheMs = 60_000
 const patienceMs = 15_000
 const everyMs = 1500
 const ttlMs = 1000 * addressTtlS
-const answersKept = browserCacheMs / everyMs
+const answersKept = browserCacheMs / everyMs + 1
 /** Has no common divisor with `answersKept`, so that browsers take all ages in turn. */
 const ageStep = 17
 
@@ -86,15 +88,13 @@ export async function visit(
   answer: Promise<Answer>,
   site: string,
   resource: Resource,
-): Promise<Pick<Visit, 'city' | 'addresses' | 'failure'>> {
-  const endsAt = performance.now() + patienceMs
+): Promise<Omit<Visit, 'client' | 'atS'>> {
+  const beganAt = performance.now()
+  const elapsedMs = (): number => Math.round(performance.now() - beganAt)
   const { from, addresses } = await answer
-  const leftMs = Math.max(0, Math.round(endsAt - performance.now()))
-  return {
-    city: host.city,
-    addresses,
-    failure: await run('tryVisit', from, addresses, site, resource, leftMs),
-  }
+  const lookUpMs = elapsedMs()
+  const failure = await run('tryVisit', from, addresses, site, resource, Math.max(0, patienceMs - lookUpMs))
+  return { city: host.city, addresses, lookUpMs, totalMs: elapsedMs(), failure }
 }
 
 export const failedOf = (visits: readonly Visit[]): Visit[] => visits.filter(({ failure }) => failure)

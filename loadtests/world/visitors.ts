@@ -27,7 +27,9 @@ export function visitorHostsIn(city: City): HostPlan[] {
 
 export async function startVisitors(world: World, city: City, cacheS?: number): Promise<Visitors> {
   const host = world.host('visitors', city)
-  const command = [...host.inside, process.execPath, join(import.meta.dirname, 'visitor-process.ts')]
+  // Real visitors do not wait for the cores of the servers.
+  const program = ['nice', '-n', '-15', process.execPath, join(import.meta.dirname, 'visitor-process.ts')]
+  const command = [...host.inside, ...program]
   const child = spawn('env', command, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   world.stack.defer(async () => void (await stopProcess(child)))
   const ended = once(child, 'exit').then(() =>

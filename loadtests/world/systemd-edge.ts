@@ -26,10 +26,14 @@ export async function joinAsService(
   const built = `INXT_BUILT=${process.env['INXT_BUILT']}`
   await machine.run(`systemctl set-environment ${built}`)
   await machine.run(`echo nameserver ${world.outside.resolver} >/etc/resolv.conf`)
-  const output = await machine.run(`${built} ${node} cli/inxt.mjs edge join ${invitation} ${options.join(' ')} 2>&1`)
+  const output = await machine.run(
+    `${built} ${node} cli/inxt.mjs edge join ${invitation} ${options.join(' ')} 2>&1`,
+  )
   world.logs.set(`${host.role}-${host.city}.log`, () =>
     machine.run('journalctl -o short-iso-precise -u inxt-edge'),
   )
-  const pid = (await machine.run('systemctl show --value -p MainPID inxt-edge')).trim()
-  return { output, crash: async () => void (await machine.run(`kill -KILL ${pid}`)) }
+  return {
+    output,
+    crash: async () => void (await machine.run('systemctl kill --kill-whom=main -s KILL inxt-edge')),
+  }
 }
