@@ -16,7 +16,7 @@ export interface Cdn {
   /** Stops the server gracefully, and starts it again. */
   restart?(server: Host): Promise<void>
   /** Kills the process that serves, and leaves its restart to its supervisor. */
-  crash?(server: Host): Promise<void>
+  crash?(server: Host): void
   /** Has the files of the site in its folder `site`. */
   readonly owner?: Host
   /** Runs a command of `inxt` as the owner of the site, and returns its output. */

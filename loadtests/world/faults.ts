@@ -129,9 +129,9 @@ const faults: readonly Fault[] = [
     name: 'crash',
     note: `The process that serves in ${faultyCity} gets SIGKILL: the edge under systemd, and the worker of nginx.`,
     network: privateNetworkWithService(faultyCity),
-    async inject(_, cdn) {
-      await cdn.crash!(serverIn(cdn, faultyCity))
-      await seconds(30)
+    inject(_, cdn) {
+      cdn.crash!(serverIn(cdn, faultyCity))
+      return seconds(30)
     },
     aim: {
       label: 'failed visits that began after the crash (aim: 0)',

@@ -4,7 +4,7 @@
 // gdnsd cannot read the layout of INXT's country database, so it gets the same networks as a list.
 
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { countryCodes, placeOfCountry } from '../../base/geography/countries.ts'
 import { distanceKm } from '../../base/geography/globe.ts'
@@ -134,7 +134,7 @@ async function serveSite(world: World, host: Host, origin: Host): Promise<Starte
 }
 
 /** The master process keeps the sockets, and starts another worker. */
-async function killWorker({ child: { pid } }: Started): Promise<void> {
-  const worker = Number.parseInt(await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10)
+function killWorker({ child: { pid } }: Started): void {
+  const worker = Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10)
   process.kill(worker, 'SIGKILL')
 }

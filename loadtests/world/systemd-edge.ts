@@ -1,5 +1,7 @@
 // An edge that runs as the shipped service, under a real systemd. Its machine sees this checkout as /shared.
 
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { projectRoot } from '../../test/harness/processes.ts'
 import { bootMachine } from '../../test/platforms/container.ts'
 import type { Host, World } from './world.ts'
@@ -7,7 +9,7 @@ import type { Host, World } from './world.ts'
 export interface ServiceEdge {
   /** Output of `inxt edge join`. */
   readonly output: string
-  crash(): Promise<void>
+  crash(): void
 }
 
 export async function joinAsService(
@@ -32,8 +34,10 @@ export async function joinAsService(
   world.logs.set(`${host.role}-${host.city}.log`, () =>
     machine.run('journalctl -o short-iso-precise -u inxt-edge'),
   )
-  return {
-    output,
-    crash: async () => void (await machine.run('systemctl kill --kill-whom=main -s KILL inxt-edge')),
-  }
+  // A command in the machine would take so long that visits begin between the start of the fault and the crash.
+  const innerPid = (await machine.run('systemctl show --value -p MainPID inxt-edge')).trim()
+  const isEdge = (pid: number): boolean =>
+    new RegExp(`^NSpid:.*\\d\\t${innerPid}$`, 'm').test(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  const pid = world.bed.processes(host.machine).find(isEdge) ?? assert.fail('the edge has no process')
+  return { output, crash: () => process.kill(pid, 'SIGKILL') }
 }

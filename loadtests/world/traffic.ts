@@ -44,7 +44,7 @@ export async function visitDuring(
   const series = visitors.flatMap(city => city.resolvers.map(resolver => ({ city, resolver })))
   const spacingMs = ttlMs / series.length
   const warmUpMs = ttlMs - spacingMs / 2
-  const eventAt = performance.now() + warmUpMs
+  let eventAt: number | undefined
   const visits: Promise<Visit>[] = []
   let isRunning = true
   const running = series.map(async ({ city, resolver }, position) => {
@@ -60,8 +60,8 @@ export async function visitDuring(
       const earlier = answers[Math.max(0, turn - ((turn * ageStep) % answersKept))]!
       // A browser does not keep a failed look-up.
       const kept = earlier.then(answer => (answer.addresses.length > 0 ? answer : latest))
-      const atS = (performance.now() - eventAt) / 1000
-      const wanted = atS < 0 ? home : resource
+      const atS = performance.now() / 1000
+      const wanted = eventAt === undefined ? home : resource
       visits.push(
         visit(city, latest, site, wanted).then(result => ({ ...result, client: 'new visitors', atS })),
         visit(city, kept, site, wanted).then(result => ({ ...result, client: 'browsers', atS })),
@@ -69,9 +69,10 @@ export async function visitDuring(
     }
   })
   await delay(warmUpMs)
+  eventAt = performance.now()
   await event().finally(() => (isRunning = false))
   await Promise.all(running)
-  const all = await Promise.all(visits)
+  const all = (await Promise.all(visits)).map(one => ({ ...one, atS: one.atS - eventAt / 1000 }))
   const early = all.filter(({ atS, failure }) => failure && atS < -patienceMs / 1000)
   assert.deepEqual(early, [], `visits to ${name} failed before the event`)
   return all.filter(({ atS }) => atS >= 0)
