@@ -78,7 +78,7 @@ export async function visitDuring(
   return all.filter(({ atS }) => atS >= 0)
 }
 
-export interface Answer {
+interface Answer {
   /** Address of the household. */
   readonly from: string
   readonly addresses: readonly string[]
