@@ -118,7 +118,7 @@ describe('a restart under systemd', () => {
   })
 
   for (const threads of [1, 3])
-    test(`the sockets of ${threads} failed threads get no visitors, and those of their successors are held`, async t => {
+    test(`the sockets of ${threads} failed threads get no visitors, and their successors' are held`, async t => {
       await preload(`const workers = []
         process.on('worker', worker => /^(http|dns)$/.test(worker.threadName) && workers.push(worker))
         process.on('SIGUSR2', () => workers.forEach(worker => worker.terminate()))`)
