@@ -190,7 +190,7 @@ test('a network that is split in halves is named as the cause', () => {
   }
   assert.equal(
     linesWith((i, j) => i < 2 === j < 2)[0],
-    'DNS does not list 192.0.2.1: the network is split, and its gossip does not reach 192.0.2.3, 192.0.2.4',
+    'only some edges list 192.0.2.1: the network is split, and its gossip does not reach 192.0.2.3, 192.0.2.4',
   )
   assert.equal(linesWith((i, j) => i === j || i + j !== 1).length, 0)
 })

@@ -120,10 +120,16 @@ function problemsOf(status: EdgeStatus, all: readonly EdgeStatus[]): CheckResult
   for (const one of checkLoadedDomains(status))
     results.push({ ...one, what: printableText(`${address}: ${one.what}`), edge: address })
   const cause = whyUnlisted(status, all)
-  if (isServing || (cause === undefined && results.length > 0)) return results
-  const what = printableText(`DNS does not list ${address}${cause === undefined ? '' : `: ${cause}`}`)
+  // Each part of a split network lists its own edges.
+  const isSplit = isServing && cause !== undefined && 2 * countListing(address, all) <= all.length
+  if ((isServing && !isSplit) || (cause === undefined && results.length > 0)) return results
+  const subject = `${isSplit ? 'only some edges list' : 'DNS does not list'} ${address}`
+  const what = printableText(cause === undefined ? subject : `${subject}: ${cause}`)
   return [warning('edges', what, doctorHint(address)), ...results]
 }
+
+const countListing = (address: string, all: readonly EdgeStatus[]): number =>
+  all.filter(({ serving }) => serving.includes(address)).length
 
 /** Returns the causes that the edge does not report as a problem. */
 function whyUnlisted(

@@ -43,3 +43,8 @@ test('an edge that only lists itself does not count as serving', () => {
   assert.deepEqual(agreedServing(statuses), ['a', 'b'])
   assert.deepEqual(agreedServing(statuses.slice(2)), ['c'])
 })
+
+test('in a network that is split in halves, all edges are in DNS', () => {
+  const statuses = ['ab', 'cd'].flatMap(half => [...half].map(address => ({ address, serving: [...half] })))
+  assert.deepEqual(agreedServing(statuses), ['a', 'b', 'c', 'd'])
+})

@@ -61,15 +61,21 @@ export function agreedShares(answers: readonly (readonly Candidate[])[]): Shares
   return shares
 }
 
-/** Whether most other edges leave this one out for all sites. An edge that they have dropped may not know it. */
+/**
+ * Whether most other edges leave this one out for all sites. An edge that they have dropped may not know it. If that
+ * holds for every edge, the network is split, and each part lists its own edges.
+ */
 export function isLeftOut(
   address: string,
   statuses: readonly (Pick<EdgeStatus, 'address' | 'serving'> | undefined)[],
 ): boolean {
-  const others = statuses.flatMap(status =>
-    status === undefined || status.address === address ? [] : status,
-  )
-  return 2 * others.filter(({ serving }) => !serving.includes(address)).length > others.length
+  const answers = statuses.filter(status => status !== undefined)
+  const isOutvoted = (one: string): boolean => {
+    const others = answers.filter(status => status.address !== one)
+    return 2 * others.filter(({ serving }) => !serving.includes(one)).length > others.length
+  }
+  const isSplit = () => answers.every(one => one.serving.includes(one.address) && isOutvoted(one.address))
+  return isOutvoted(address) && !isSplit()
 }
 
 /** Returns the addresses that some edge lists in DNS, and that most others do not leave out. */
