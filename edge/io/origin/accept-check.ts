@@ -11,6 +11,8 @@ import type { Connector } from './origin-connector.ts'
 const waitedMs = 200
 /** Time for the check beyond its round trips, which allows for a lost packet. */
 const closedMs = 500
+/** The same through a relay. A tunnel has few spare connections, and its round trip is unknown. */
+const relayedMs = 3000
 /** TLS 1.2, the close, and one to spare. */
 const roundTrips = 4
 const ignore = (): void => {}
@@ -37,7 +39,8 @@ export class AcceptCheck {
     setTimeout(check, waitedMs + 2 * connection.roundTripMs).unref()
   }
 
-  run({ serverName, connectedAt, roundTripMs }: OriginConnection, site?: string): void {
+  run(connection: OriginConnection, site?: string): void {
+    const { serverName, connectedAt, roundTripMs, isWaiting } = connection
     const beganAt = performance.now()
     if (this.#isRunning || connectedAt < this.#passedAt || wasFull(this.#id, beganAt)) return
     this.#isRunning = true
@@ -47,10 +50,12 @@ export class AcceptCheck {
       if (attempt.signal.aborted) return
       attempt.abort()
       this.#isRunning = false
-      if (this.#passedAt < beganAt) reportFull({ id: this.#id, site })
+      // A queue that has moved on to the waiting request is not blocked.
+      if (this.#passedAt < beganAt && connection.isWaiting === isWaiting) reportFull({ id: this.#id, site })
     }
+    const limitMs = this.#connector.isDirect ? closedMs : relayedMs
     // A busy thread first reads what has arrived.
-    const judgeAfter = (tripsMs: number) => setTimeout(() => setImmediate(judge), closedMs + tripsMs).unref()
+    const judgeAfter = (tripsMs: number) => setTimeout(() => setImmediate(judge), limitMs + tripsMs).unref()
     // A full backlog drops the handshake, and a busy thread has overestimated the round trip.
     judgeAfter((roundTrips + 1) * roundTripMs)
     const connected = () => judgeAfter(roundTrips * (performance.now() - beganAt))
