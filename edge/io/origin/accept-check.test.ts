@@ -8,7 +8,7 @@ import { createServer as createTlsServer } from 'node:tls'
 import { Worker } from 'node:worker_threads'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
-import { wasFull } from './full-origins.ts'
+import { reportFull, wasFull } from './full-origins.ts'
 import { createOrigin } from './origin-client.ts'
 
 const ok = 'HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n'
@@ -101,6 +101,20 @@ describe('idle connections', { concurrency: true }, () => {
     t.after(() => thread.terminate())
     await once(thread, 'message')
     await openClient()()
+  })
+
+  test("end after another edge's report for their own site only", async t => {
+    const { state, options, openClient } = await listen(t, 100)
+    const visit = openClient()
+    await visit()
+    for (const site of ['other', 'shop']) {
+      reportFull({ id: `${site} ${options.url}` })
+      await visit()
+    }
+    assert.deepEqual(
+      state.requests.map(socket => socket === state.requests[0]),
+      [true, true, false],
+    )
   })
 
   test('give way to another program', async t => {

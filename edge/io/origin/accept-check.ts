@@ -11,8 +11,10 @@ import type { Connector } from './origin-connector.ts'
 const waitedMs = 200
 /** Time for the check beyond its round trips, which allows for a lost packet. */
 const closedMs = 500
-/** The same through a relay. A tunnel has few spare connections, and its round trip is unknown. */
-const relayedMs = 3000
+/** The same through a relay, which has few spare connections. The check must end long before `briefIdleMs`. */
+const relayedMs = 1000
+/** The kernel repeats a lost SYN after this time. */
+const lostSynMs = 1000
 /** TLS 1.2, the close, and one to spare. */
 const roundTrips = 4
 const ignore = (): void => {}
@@ -57,8 +59,11 @@ export class AcceptCheck {
     // A busy thread first reads what has arrived.
     const judgeAfter = (tripsMs: number) => setTimeout(() => setImmediate(judge), limitMs + tripsMs).unref()
     // A full backlog drops the handshake, and a busy thread has overestimated the round trip.
-    judgeAfter((roundTrips + 1) * roundTripMs)
-    const connected = () => judgeAfter(roundTrips * (performance.now() - beganAt))
+    const unconnected = judgeAfter(lostSynMs + (roundTrips + 1) * roundTripMs)
+    const connected = (): void => {
+      clearTimeout(unconnected)
+      judgeAfter(roundTrips * Math.min(roundTripMs, performance.now() - beganAt))
+    }
     // A refusal is an answer too.
     this.#connector.open('http/1.1', serverName, undefined, attempt.signal, connected).then(({ socket }) => {
       addAbortSignal(attempt.signal, socket)

@@ -4,7 +4,7 @@ import { BroadcastChannel } from 'node:worker_threads'
 import { boundedCache } from '../../../base/cache-bound.ts'
 
 export interface FullOrigin {
-  /** The URL. For a tunnel or an application, whose names are not unique, the site precedes it. */
+  /** The URL. The site precedes it for a tunnel or an application, and again in another edge's report. */
   readonly id: string
   /** The site whose other edges should be told. */
   readonly site?: string | undefined

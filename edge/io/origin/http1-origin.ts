@@ -40,6 +40,8 @@ export class Http1Origin implements Pool {
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
   readonly #id: string
+  /** The id in the reports of other edges. */
+  readonly #siteId: string
   readonly #check: AcceptCheck | undefined
   /** A relay may pass the check by itself, so the origin must first serve two connections at once. */
   #isUnproven: boolean
@@ -48,7 +50,8 @@ export class Http1Origin implements Pool {
 
   static {
     fullOriginListeners.add(({ id }) => {
-      for (const pool of pools) if (pool.#id === id) for (const idle of [...pool.#unused]) idle.close()
+      for (const pool of pools)
+        if (pool.#id === id || pool.#siteId === id) for (const idle of [...pool.#unused]) idle.close()
     })
   }
 
@@ -57,6 +60,7 @@ export class Http1Origin implements Pool {
     this.#host = connector.url.host
     this.#timeouts = timeouts
     this.#id = (connector.isDirect ? '' : `${timeouts.site} `) + connector.url.origin
+    this.#siteId = `${timeouts.site} ${this.#id}`
     if (!timeouts.isConcurrent && !timeouts.keepsConnections)
       this.#check = new AcceptCheck(connector, this.#id)
     this.#isUnproven = !timeouts.isConcurrent && !connector.isDirect && connector.url.protocol === 'http:'
@@ -122,7 +126,7 @@ export class Http1Origin implements Pool {
   idleLimitMs(keepAliveS: number | undefined, ageMs: number, now: number): number {
     const isBrief = keepAliveS === undefined && (this.#timeouts.keepsConnections || this.#isUnproven)
     const ms = isBrief ? briefIdleMs : this.idleTimeout.limitMs(keepAliveS, now)
-    if (this.#check === undefined || !wasFull(this.#id, now)) return ms
+    if (this.#check === undefined || !(wasFull(this.#id, now) || wasFull(this.#siteId, now))) return ms
     return Math.min(ms, whileFull.idleMs, whileFull.ageMs - ageMs)
   }
 

@@ -7,12 +7,14 @@ import type { Host } from '../../host.ts'
 import { exchangeJson } from './exchange-json.ts'
 
 const text = v.pipe(v.string(), v.maxLength(1000))
-const schemas = { question: v.object({ site: text, id: text }), answer: v.object({}) }
+const label = v.pipe(text, v.regex(/^\S+$/))
+const schemas = { question: v.object({ site: label, id: text }), answer: v.object({}) }
 
 export function shareFullOrigins(host: Host): void {
   const { sites, peers, stack } = host
   const tell = exchangeJson(host, 'full-origins')(schemas, ({ site, id }, from) => {
-    if (sites.trustedEdgesOf(site).some(({ peer }) => peer === from)) reportFull({ id })
+    // The report counts only for the site that trusts its sender.
+    if (sites.trustedEdgesOf(site).some(({ peer }) => peer === from)) reportFull({ id: `${site} ${id}` })
     return {}
   })
   const tellAll = ({ site, id }: FullOrigin): void => {
