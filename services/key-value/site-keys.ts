@@ -22,8 +22,7 @@ export interface KeyValues {
   /** Limit of one value, if it is below the usual one. */
   readonly valueBytesMax?: number
   /**
-   * With `cacheMs`, the edge may answer with what it read up to a second ago, and for `cacheMs` while it knows of no
-   * change.
+   * With `cacheMs`, the edge may answer with what it read that long ago, unless it has known of a change for a second.
    */
   get(key: string, cacheMs?: number): Promise<KeyValue | undefined>
   /** With `replaces`, the key must have a value with that `valueDigest` at the write. Fault input/declined. */

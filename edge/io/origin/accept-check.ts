@@ -11,8 +11,6 @@ import type { Connector } from './origin-connector.ts'
 const waitedMs = 200
 /** Time for the check beyond its round trips, which allows for a lost packet. */
 const closedMs = 500
-/** The same through a relay, which has few spare connections. The check must end long before `briefIdleMs`. */
-const relayedMs = 1000
 /** The kernel repeats a lost SYN after this time. */
 const lostSynMs = 1000
 /** TLS 1.2, the close, and one to spare. */
@@ -55,9 +53,8 @@ export class AcceptCheck {
       // A queue that has moved on to the waiting request is not blocked.
       if (this.#passedAt < beganAt && connection.isWaiting === isWaiting) reportFull({ id: this.#id, site })
     }
-    const limitMs = this.#connector.isDirect ? closedMs : relayedMs
     // A busy thread first reads what has arrived.
-    const judgeAfter = (tripsMs: number) => setTimeout(() => setImmediate(judge), limitMs + tripsMs).unref()
+    const judgeAfter = (tripsMs: number) => setTimeout(() => setImmediate(judge), closedMs + tripsMs).unref()
     // A full backlog drops the handshake, and a busy thread has overestimated the round trip.
     const unconnected = judgeAfter(lostSynMs + (roundTrips + 1) * roundTripMs)
     const connected = (): void => {
