@@ -10,25 +10,32 @@ export interface FullOrigin {
   readonly site?: string | undefined
 }
 
-/** Afterwards, one request may wait again. A false report costs handshakes for this long. */
-const rememberedMs = 300_000
-const reportedAt = boundedCache<string, number>(10_000)
+/**
+ * An overloaded origin looks full too, and a false report costs handshakes. So only repeated reports last long.
+ * After each period, one request may wait again.
+ */
+const period = { firstMs: 10_000, growth: 4, msMax: 300_000 }
+const reports = boundedCache<string, { readonly until: number; readonly forMs: number }>(10_000)
 const threads = new BroadcastChannel('origin.full')
 /** Each gets the reports of all threads. */
 export const fullOriginListeners = new Set<(origin: FullOrigin) => void>()
 
-threads.onmessage = ({ data }) => note(data)
+threads.onmessage = ({ data }) => note(data, performance.now())
 threads.unref()
 
-export function reportFull(origin: FullOrigin): void {
+export function reportFull(origin: FullOrigin, now = performance.now()): void {
   threads.postMessage(origin)
-  note(origin)
+  note(origin, now)
 }
 
-export const wasFull = (id: string, now: number): boolean =>
-  now - (reportedAt.get(id) ?? Number.NEGATIVE_INFINITY) < rememberedMs
+export const wasFull = (id: string, now: number): boolean => now < (reports.get(id)?.until ?? 0)
 
-function note(origin: FullOrigin): void {
-  reportedAt.set(origin.id, performance.now())
+function note(origin: FullOrigin, now: number): void {
+  if (!wasFull(origin.id, now)) {
+    const last = reports.get(origin.id)
+    const isRepeated = last !== undefined && now < last.until + period.msMax
+    const forMs = isRepeated ? Math.min(period.growth * last.forMs, period.msMax) : period.firstMs
+    reports.set(origin.id, { until: now + forMs, forMs })
+  }
   for (const listener of fullOriginListeners) listener(origin)
 }
