@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { Fault } from '../../../base/fault.ts'
-import { realClock } from '../../../base/io/clock.ts'
 import { watchUnreachedStores } from './unreached-stores.ts'
 
-test('an edge leaves a site only while it hears most replicas and cannot connect to them', async t => {
+test('an edge leaves a site only while it hears most replicas and cannot connect to them', async () => {
   let startRound = (): void => {}
-  t.mock.method(realClock, 'after', (_: number, action: () => void) => {
+  let onPause = (): void => {}
+  const after = (_: number, action: () => void) => {
     startRound = action
+    onPause()
     return () => {}
-  })
+  }
   // One letter per edge. This edge is `a`.
   const world = { heard: 'bcd', blocked: '' }
   const overlay = {
@@ -23,8 +23,11 @@ test('an edge leaves a site only while it hears most replicas and cannot connect
   }
   await using stack = new AsyncDisposableStack()
   const stores = Object.entries({ shop: 'abc', wiki: 'acd', own: 'a' })
-  const labels = watchUnreachedStores({ log: { error: assert.fail }, stack } as never, overlay as never, () =>
-    stores.map(([label, members]) => ({ label, members: [...members] })),
+  const labels = watchUnreachedStores(
+    { log: { error: assert.fail }, stack } as never,
+    overlay as never,
+    () => stores.map(([label, members]) => ({ label, members: [...members] })),
+    { after },
   )
   for (const [blocked, expected] of [
     ['', []],
@@ -33,8 +36,10 @@ test('an edge leaves a site only while it hears most replicas and cannot connect
     ['bc', ['shop']],
   ] as const) {
     world.blocked = blocked
-    startRound()
-    await setImmediate()
+    await new Promise<void>(resolve => {
+      onPause = resolve
+      startRound()
+    })
     assert.deepEqual(labels(), expected, blocked)
   }
   world.heard = ''

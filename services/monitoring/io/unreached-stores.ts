@@ -3,6 +3,7 @@
 
 import { mapConcurrently } from '../../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../../base/fault.ts'
+import type { Clock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Overlay } from '../../../overlay/overlay.ts'
 import type { EdgeContext } from '../../edge-context.ts'
@@ -16,6 +17,7 @@ export function watchUnreachedStores(
   { log, stack }: Pick<EdgeContext, 'log' | 'stack'>,
   overlay: Overlay,
   stores: () => readonly StoreReplicas[],
+  clock?: Pick<Clock, 'after'>,
 ): () => string[] {
   let unreached: readonly { readonly peer: string }[] = []
   const round = async (): Promise<void> => {
@@ -28,7 +30,7 @@ export function watchUnreachedStores(
     unreached = [...replicas].flatMap((peer, i) => (results[i] ? [] : { peer }))
   }
   stack.defer(
-    startInterval(roundMs, round, err => log.error({ err }, 'checking the routes to replicas failed')),
+    startInterval(roundMs, round, err => log.error({ err }, 'checking the routes to replicas failed'), clock),
   )
   return () => {
     if (unreached.length === 0) return []
