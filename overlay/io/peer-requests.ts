@@ -45,8 +45,12 @@ export class PeerRequests {
 
   /** Faults: net/unreachable, and those of the other edge's `answer`. */
   async ask(peer: PeerId, request: Uint8Array): Promise<Uint8Array> {
-    const stream = await (this.#streams.get(peer) ?? this.#open(peer))
-    return stream.ask(request, this.#service.timeoutMs)
+    const known = this.#streams.get(peer)
+    const stream = await (known ?? this.#open(peer))
+    if (known === undefined || !stream.isClosed) return stream.ask(request, this.#service.timeoutMs)
+    // The stream has just been closed, and nothing of this request was sent.
+    if (this.#streams.get(peer) === known) this.#streams.delete(peer)
+    return this.ask(peer, request)
   }
 
   #open(peer: PeerId): Promise<RequestStream> {
@@ -114,6 +118,10 @@ class RequestStream {
       stream.destroy()
       for (const settle of this.#waiting.values()) settle(this.#unreachable(error.message))
     })
+  }
+
+  get isClosed(): boolean {
+    return this.#stream.destroyed
   }
 
   ask(request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
