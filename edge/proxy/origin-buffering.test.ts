@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
+import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { buffers, startEdge, startOrigin, type TestSite } from '../io/testing-proxy.ts'
 import type { Buffers } from './origin-buffering.ts'
@@ -155,4 +156,21 @@ test('an origin finishes a response that its visitor does not read', async t => 
   leaving.destroy()
   assert.ok((await buffer(late)).equals(large))
   await eventually('the files are closed', () => files.size === 0)
+})
+
+test('a download is read far ahead only at a limited pace', async t => {
+  const large = Buffer.alloc(40 << 20, half)
+  let [isFinished, pausedMs] = [false, 0]
+  const { url: origin } = await startOrigin(t, (_, to) => to.end(large, () => (isFinished = true)))
+  const after = (ms: number, action: () => void) => {
+    const isPause = ms < 100
+    if (isPause) pausedMs += ms
+    return realClock.after(isPause ? 0 : ms, action)
+  }
+  const { open } = await startEdge(t, { origin, pull: { buffers, after } })
+  const response = await open('/')
+  await eventually('the origin is free', () => isFinished)
+  // The buffers of the sockets hold several MiB.
+  assert.ok(pausedMs > 1500 && pausedMs < 4200, `${pausedMs}`)
+  assert.ok((await buffer(response)).equals(large))
 })

@@ -39,6 +39,8 @@ type Outcome = OriginAnswer | OriginFailure
 
 /** Read rate from which a visitor is served without spooling to disk. */
 const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
+/** At full speed, reading ahead would fill the origin's link, and delay its small responses. */
+const aheadBytesPerS = 10_000_000
 /** Idle time after which an unread spool is dropped. */
 const unreadMsMax = 600_000
 /** Messages of these types are meant to be read as they arrive. */
@@ -59,7 +61,8 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
     diskBytes: disk.shareOf(user),
     onShortage: () => meter.count('origin.unbuffered'),
   })
-  const [uploads, downloads] = [spoolsOf(`uploads ${site}`), spoolsOf(`downloads ${site}`)]
+  const uploads = spoolsOf(`uploads ${site}`)
+  const downloads = { ...spoolsOf(`downloads ${site}`), pace: pacer(after) }
   /** Leaves as much room to the site's other visitors as the upload takes. */
   const unsizedUpload = (): SpoolOptions => {
     let heldBytes = 0
@@ -108,6 +111,13 @@ export function withBuffering(origin: Origin, site: string, options: BufferingOp
         : upload(request, body)
     },
   }
+}
+
+/** The downloads of an origin take turns. */
+function pacer(after: Clock['after']): (bytes: number) => Promise<void> {
+  let last = Promise.resolve()
+  return bytes =>
+    (last = last.then(() => new Promise(resolve => after((1000 * bytes) / aheadBytesPerS, resolve))))
 }
 
 /** Passes a body on directly, and through a spool from the first interval in which the visitor takes little. */

@@ -23,11 +23,15 @@ export interface SpoolOptions {
   readonly createFile: () => SpoolFile
   /** Called once if the spool stops below `bytesMax`, because the edge has no room. */
   readonly onShortage: () => void
+  /** Delays the next part of a body that is far ahead of its reader. */
+  readonly pace?: (bytes: number) => Promise<void>
 }
 
 export const blockBytes = 64 * 1024
 /** Most forms and calls of APIs are smaller, and need no count that threads share. */
 const smallBytesMax = 16 * 1024
+/** Blocks that are read ahead at full speed, which is enough for any page. */
+const unpacedBlocks = 16
 /** More chunks are joined, because each costs heap however small it is. */
 const chunksMax = 32
 
@@ -114,6 +118,7 @@ export class Spool implements AsyncIterableIterator<Uint8Array>, Watcher {
         this.#memoryBytes += value.length
         if (this.#chunks.push(trimmed(value)) > chunksMax) this.#chunks = [Buffer.concat(this.#chunks)]
         this.#notify()
+        if (this.#blocks.length > unpacedBlocks) await this.#options.pace?.(value.length)
       }
       this.#end = 'whole'
     } catch (error) {
