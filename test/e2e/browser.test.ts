@@ -295,7 +295,14 @@ describe('a browser', { skip: missing }, () => {
     const configuration = join(shared.folder, 'resolv.conf')
     await writeFile(configuration, `nameserver ${dns}\noptions timeout:5 attempts:5\n`)
     const program = join(shared.folder, 'chromium')
-    const mount = `mount --bind '${configuration}' /etc/resolv.conf && exec /usr/bin/chromium "$@"`
+    // It asks only the C library if nsswitch.conf names a service such as systemd's `mymachines`.
+    const services = join(shared.folder, 'nsswitch.conf')
+    await writeFile(services, 'hosts: files dns\n')
+    const mount = [
+      `mount --bind '${configuration}' /etc/resolv.conf`,
+      `mount --bind '${services}' /etc/nsswitch.conf`,
+      'exec /usr/bin/chromium "$@"',
+    ].join(' && ')
     await writeFile(program, `#!/bin/sh\nexec unshare -m sh -c '${mount.replaceAll("'", `'\\''`)}' sh "$@"\n`)
     await chmod(program, 0o755)
     const env = { ...process.env, HOME: await trusting(join(shared.folder, 'reader'), authority!) }
