@@ -81,20 +81,14 @@ export async function carryRequests(
     addAbortSignal(signal, socket).on('error', () => {})
     if (ALPNProtocols.length > 0) return watch(socket)
     const timer = setTimeout(() => socket.destroy(), unusedMs)
-    socket.allowHalfOpen = true
+    socket.allowHalfOpen = isTcp
     waiting.add(socket)
     const used = (): void => {
       clearTimeout(timer)
       if (waiting.delete(socket)) pause.abort()
     }
     socket.once('close', used)
-    socket.once('end', () => {
-      if (!waiting.has(socket)) return
-      if (isTcp) return void socket.destroy()
-      // The edge may be checking whether the service accepts another connection.
-      used()
-      void target.join(socket, new Uint8Array())
-    })
+    socket.once('end', () => waiting.has(socket) && socket.destroy())
     socket.once('data', first => {
       used()
       socket.setKeepAlive(true, unusedMs)

@@ -85,6 +85,32 @@ describe('idle connections', { concurrency: true }, () => {
     })
   }
 
+  test('give way behind a relay that would pass the check by itself', async t => {
+    const { state, port, options } = await listen(t, 1)
+    // As a tunnel does, the relay connects to the origin only for a request.
+    const relay = createServer(near =>
+      near
+        .on('error', () => {})
+        .once('data', first => {
+          const far = connect(port, '127.0.0.1').on('error', () => {})
+          far.write(first)
+          near.pipe(far).pipe(near)
+        }),
+    )
+    await once(relay.listen(0, '127.0.0.1'), 'listening')
+    t.after(() => void relay.close())
+    const url = 'http://behind-a-relay.example'
+    const origin = createOrigin({
+      ...options,
+      url,
+      connect: async () => connect((relay.address() as AddressInfo).port, '127.0.0.1'),
+    })
+    t.after(() => origin.close())
+    const { signal } = new AbortController()
+    await Promise.all(Array.from({ length: 4 }, () => origin.request({ ...plain, path: '/', signal })))
+    assert.deepEqual([state.requests.length, wasFull(`shop ${url}`, performance.now())], [4, true])
+  })
+
   test('give way to a request of another thread', async t => {
     const { options, openClient } = await listen(t, 1)
     // The connection would otherwise end at its own check.

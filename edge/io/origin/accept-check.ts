@@ -29,11 +29,12 @@ export class AcceptCheck {
     this.#id = id
   }
 
-  /** Checks the origin if the first request of a connection has to wait. */
-  watch(connection: OriginConnection, site: string): void {
+  /** Checks the origin if the first request of a connection has to wait. With `isInDoubt`, the wait is enough. */
+  watch(connection: OriginConnection, site: string, isInDoubt: () => boolean): void {
     const check = (): void => {
       if (!connection.isWaiting) return
-      if (this.#isRunning) this.watch(connection, site)
+      if (isInDoubt()) reportFull({ id: this.#id, site })
+      else if (this.#isRunning) this.watch(connection, site, isInDoubt)
       else this.run(connection, site)
     }
     setTimeout(check, waitedMs + 2 * connection.roundTripMs).unref()

@@ -93,7 +93,8 @@ export class Http1Origin implements Pool {
   }
 
   connected(connection: OriginConnection): void {
-    if (this.#timeouts.site !== undefined) this.#check?.watch(connection, this.#timeouts.site)
+    const { site } = this.#timeouts
+    if (site !== undefined) this.#check?.watch(connection, site, () => this.#isUnproven)
   }
 
   /** The request that the connection blocks may be that of another program. */

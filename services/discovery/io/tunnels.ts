@@ -166,6 +166,8 @@ function openClient(
 ): Client {
   return createOrigin({
     url: `http://${host}`,
+    // Only this edge has such connections, so no other needs to know that the service is full.
+    site: '',
     connectMs: waitMs,
     headMs: settings['origin.headMs'],
     idleMs: settings['origin.idleMs'],
