@@ -23,6 +23,7 @@ import type { Domains } from '../services/domains/domains.ts'
 import { collectMeters, type EdgeContext, type ServiceContext } from '../services/edge-context.ts'
 import { watchUnreachedStores } from '../services/monitoring/io/unreached-stores.ts'
 import type { CheckSuffix } from '../services/monitoring/io/watch.ts'
+import { openProblemHistory } from '../services/monitoring/problem-history.ts'
 import { closeInvitationsOfDevices } from '../services/team/device-invitations.ts'
 import { openCountries } from '../services/usage/io/country-database.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
@@ -30,6 +31,7 @@ import type { Lifecycle } from './admin/edge-phase.ts'
 import { holdSockets } from './io/held-sockets.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { openNotify } from './notifications/notifications.ts'
+import { timeOfCrash } from './overlay/failure-file.ts'
 import type { BackupCommand } from './partners/partners.ts'
 import { type CoreParts, joinNetwork } from './start/join-network.ts'
 import { type ContextControl, openContext } from './start/open-context.ts'
@@ -139,6 +141,7 @@ async function startParts(
   context.addThreadMeters(workers.meters)
 
   const countryOfClient = await openCountries(context, context.folder)
+  const crashedAt = timeOfCrash(context.folder)
   const core = await joinNetwork(context, countryOfClient, control.bindChain)
   const { chain, overlay, network } = core
   const { problems } = core.health
@@ -149,6 +152,7 @@ async function startParts(
   const reports = await openReports(context, { core, early, naming, countryOfClient, checkSuffix })
   reportToAdmin(context, lifecycle, core, reports.status)
   const notify = chain.builtIn && (await openNotify(context, core))
+  const history = chain.builtIn && (await openProblemHistory(early.host))
   const sites = await openSiteServices(context, { core, early, naming, countryOfClient })
   if (early.host.isPrivateNetwork) core.content.referenceHolders.allAdded()
 
@@ -162,7 +166,7 @@ async function startParts(
     () => naming.domainZones.syncStatus().isRunning || naming.certificates?.isCopying?.() === true,
   )
   core.health.watchData(watchUnreachedStores(context, overlay, sites.services.storeReplicas!))
-  await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
+  await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify, history })
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems)
@@ -170,6 +174,7 @@ async function startParts(
   closeInvitationsOfDevices(context, chain)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
   notify?.start()
+  history?.start(problems, core.targets, crashedAt)
 
   const { peer, leave } = overlay
   const hasOthers = (): boolean => network.liveEdges().some(edge => edge.peer !== peer)

@@ -180,6 +180,7 @@ export class TestNetwork {
         live: members,
         registered: () => [...this.#registered.values()],
         members,
+        departed: () => [],
         onChange: action => void listeners.push(action),
         storesValuesOf: () => true,
         hasFullDisk: () => false,

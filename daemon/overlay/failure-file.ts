@@ -1,15 +1,21 @@
 // Keeps the count of an edge's failures over a crash. A planned stop removes the file, so finding one means a crash.
 
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { realClock } from '../../base/io/clock.ts'
+import { statIfPossible } from '../../base/io/file.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { OwnFailures } from '../../overlay/health/own-failures.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 
+const fileIn = (folder: string): string => join(folder, 'recent-failures')
+
+/** Call it before `openOwnFailures`, which renews the time of the file every few seconds. */
+export const timeOfCrash = (folder: string) => statIfPossible(fileIn(folder))?.mtimeMs
+
 /** Never rejects: an edge with a full or broken disk still serves, and reports that disk elsewhere. */
 export async function openOwnFailures({ folder, settings, log, meter, stack }: EdgeContext) {
-  const file = join(folder, 'recent-failures')
+  const file = fileIn(folder)
   const onError = (err: unknown): void => log.debug({ err }, 'saving the count of failures failed')
   const countAtCrash = await readFile(file, 'utf8').then(
     text => (/^\d{1,9}$/.test(text) ? Number(text) : 0),
@@ -34,6 +40,7 @@ export async function openOwnFailures({ folder, settings, log, meter, stack }: E
     return save()
   }
   const stop = startInterval(1000, turn, onError)
+  stack.defer(startInterval(5000, () => utimes(file, new Date(), new Date()), onError))
   const notePlannedStop = (): Promise<void> => {
     stop()
     return (saved = saved.then(() => rm(file, { force: true })).catch(onError))

@@ -7,6 +7,7 @@ import { preparationRoute } from '../../services/certificates/prepare-hosts.ts'
 import { tlsKeyRoutes } from '../../services/certificates/tls-key-routes.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
 import { healthRoutes } from '../../services/health/io/health-routes.ts'
+import type { ProblemHistory } from '../../services/monitoring/problem-history.ts'
 import { receiptRoute } from '../../services/publish/receipt-route.ts'
 import { queryRoutes } from '../../services/usage/query-routes.ts'
 import { reverseConnectionRoute } from '../content/open-reverse-connections.ts'
@@ -31,12 +32,13 @@ export interface RouteNeeds {
   readonly reports: Pick<Reports, 'reachability'>
   readonly sites: Pick<SiteServices, 'host'>
   readonly notify: Pick<NotifyPart, 'routes'> | undefined
+  readonly history: ProblemHistory | undefined
 }
 
 /** The keys name the parts in the error about a route that two of them add. */
 export function partRoutes(
   context: ServiceContext,
-  { core, early, naming, reports, sites, notify }: RouteNeeds,
+  { core, early, naming, reports, sites, notify, history }: RouteNeeds,
   dns: Pick<Dns, 'respond' | 'collectQueries'>,
 ): Record<string, Routes | undefined> {
   const { chain, network, content, access, health, clients, reputation, targets } = core
@@ -61,7 +63,7 @@ export function partRoutes(
       privateSuffix: chain.builtIn && context.settings['edge.suffix'],
       now: Date.now,
     }),
-    activity: core.activity?.routes,
+    activity: history && core.activity?.routes(history),
     attester: core.attesterRoutes,
     notifications: notify?.routes,
     partners: partners?.routes({

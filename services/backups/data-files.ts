@@ -108,6 +108,7 @@ const rebuildable = [
   'former-objects.json',
   'hosting/exits.json',
   'hosting/volumes/*/unused',
+  'statements/problems.json',
   'usage.sqlite',
   'traffic.sqlite',
   'queries.sqlite',
@@ -159,7 +160,13 @@ const daily = [
 ]
 
 /** Files of the state that an idle edge rewrites. They are sent only with the next change. */
-export const incidentalFiles = ['domains.json', 'aliases.json', 'edge-addresses.json', 'backup-schedule.json']
+export const incidentalFiles = [
+  'domains.json',
+  'aliases.json',
+  'edge-addresses.json',
+  'backup-schedule.json',
+  'statements/problems.json',
+]
 
 /** Rebuildable files that a backup leaves out. */
 const leftOut = [

@@ -1,12 +1,28 @@
-// The route at which an edge tells the others its time, and the work from which it has withdrawn.
+// The route at which an edge tells the others its time, and the work from which it has withdrawn. Also the
+// form of a past problem, which the history lists.
 
 import * as v from 'valibot'
 import { defineRoutes } from '../../base/api/route.ts'
-import { about, nonNegative } from '../../base/schema.ts'
+import { about, type Infer, knownWord, nonNegative, wholeNumber } from '../../base/schema.ts'
 
 /** Maximum number of withdrawn sites that an edge announces, and likewise of roots. */
 export const withdrawnMax = 5000
 const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
+
+export const pastProblem = v.object({
+  key: about(v.string(), 'The same each time that the problem occurs.'),
+  kind: about(v.string(), 'As in the status, such as `edge` or `origin`.'),
+  what: v.string(),
+  edge: about(v.optional(v.string()), 'The address of the edge that had it.'),
+  site: v.optional(v.string()),
+  domain: v.optional(v.string()),
+  seenBy: about(v.array(v.string()), 'The addresses of the edges that noted it.'),
+  beganAt: wholeNumber,
+  lastAt: about(wholeNumber, 'Its end, or when it was last seen.'),
+  state: about(knownWord(['open', 'ended', 'lost'], 'lost'), '`lost` if no edge saw its end.'),
+  times: about(wholeNumber, 'Above 1 if it came and went.'),
+})
+export type PastProblem = Infer<typeof pastProblem>
 
 export const monitoringApi = defineRoutes({
   condition: {

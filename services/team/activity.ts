@@ -12,6 +12,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { activityRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { checkMember, type MemberCheckOptions } from '../access/check-member.ts'
 import type { Network } from '../live-network.ts'
+import type { ProblemHistory } from '../monitoring/problem-history.ts'
 import { publisherApi } from '../publish/api/publisher.ts'
 import type { SharedStatements, StatementExchange } from '../statement-exchange.ts'
 
@@ -40,7 +41,6 @@ const subjectOf = ({ at, by, what }: Entry): string => `${Math.floor(at / period
 const newestFirst = (a: Entry, b: Entry): number => b.at - a.at || (subjectOf(a) < subjectOf(b) ? -1 : 1)
 
 export class Activity {
-  readonly routes: Routes
   readonly #options: ActivityOptions
   readonly #entries: SharedStatements<Entry>
 
@@ -61,8 +61,12 @@ export class Activity {
   private constructor(options: ActivityOptions, entries: SharedStatements<Entry>) {
     this.#options = options
     this.#entries = entries
-    this.routes = serve(publisherApi.activity, checkMember(options, activityRoot), ({ caller, query }) => ({
+  }
+
+  routes(problems: Pick<ProblemHistory, 'list'>): Routes {
+    return serve(publisherApi.activity, checkMember(this.#options, activityRoot), ({ caller, query }) => ({
       entries: this.list(caller, query.subject).slice(0, query.limit),
+      problems: problems.list(caller, query.subject?.toLowerCase()).slice(0, query.limit),
     }))
   }
 

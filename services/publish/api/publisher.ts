@@ -5,6 +5,7 @@ import { defineRoutes, numberParameter, type ResponseOf } from '../../../base/ap
 import { about, type Infer, nonNegative, recordOf, wholeNumber } from '../../../base/schema.ts'
 import { versionNote } from '../../../registry-contract/signed/noted-versions.ts'
 import { missingMigrations } from '../../key-value/api/missing-migrations.ts'
+import { pastProblem } from '../../monitoring/api.ts'
 import { sketchBytesMax } from '../../usage/api/visitor-sketch.ts'
 import { pageHost, pagePath } from './smoke-test.ts'
 
@@ -292,6 +293,10 @@ export const publisherApi = defineRoutes({
     }),
     response: v.object({
       entries: v.array(v.object({ at: wholeNumber, by: about(v.string(), 'An address.'), what: v.string() })),
+      problems: about(
+        v.optional(v.array(pastProblem)),
+        'The problems of the last 90 days that concern the caller.',
+      ),
     }),
   },
   setSecret: {

@@ -1,0 +1,145 @@
+// The problems of a private network's last 90 days, as a kind of the table of statements.
+//
+// Each edge writes only what it has seen itself, so both sides of a partition keep their account, and reading merges
+// the accounts. They have no signatures, because the edges of a private network trust each other.
+
+import { unlessFault } from '../../base/fault.ts'
+import { withoutPaths } from '../../base/text/without-paths.ts'
+import { dayMs } from '../../base/time-units.ts'
+import { may } from '../../registry-contract/names/rights.ts'
+import { maySeeTarget } from '../health/io/health-routes.ts'
+import type { Problems } from '../health/problems.ts'
+import type { Targets } from '../health/targets.ts'
+import type { BaseHost } from '../host.ts'
+import type { Statements } from '../statement-table.ts'
+import { type PastProblem, pastProblem } from './api.ts'
+import { missingEdges, otherProblems, outage, type Sighting } from './present-problems.ts'
+
+const lookMs = 5000
+/** Age at which an open row is written again, in case its edge never ends it. */
+const renewMs = 600_000
+/** A problem that begins for the fourth time within this period continues its third row. */
+const flappingMs = 3_600_000
+const kindRowsMax = 2000
+const sightingsMax = 200
+/** Faults of servers that concern every site, and whose texts name none. */
+const sharedKinds = ['edge', 'route', 'link', 'slow', 'probes', 'ipv6', 'clock', 'disk', 'twin', 'changes']
+
+const idOf = ({ key, seenBy, beganAt }: PastProblem): string => `${key} ${seenBy} ${beganAt}`
+const newestFirst = (a: PastProblem, b: PastProblem) => b.beganAt - a.beganAt || (idOf(a) < idOf(b) ? -1 : 1)
+const isOwnOutage = ({ kind, edge, seenBy }: PastProblem): boolean => kind === 'edge' && seenBy[0] === edge
+
+export type ProblemHistory = Awaited<ReturnType<typeof openProblemHistory>>
+
+export async function openProblemHistory(host: BaseHost) {
+  const isNeeded = (_: string, row: PastProblem): boolean => !host.clockHistory.hasAge(row.lastAt, 90 * dayMs)
+  const rows: Statements<PastProblem> = await host.statements.open<PastProblem>({
+    name: 'problems',
+    schema: pastProblem,
+    subjectOf: idOf,
+    judge: (kind, row, known) => (isNeeded(kind, row) && row.lastAt > (known?.lastAt ?? -1) ? 'new' : 'old'),
+    isNeeded,
+    onAdded(kind) {
+      for (const row of surplusOf(rows.of(kind))) rows.delete(kind, row)
+    },
+  })
+  const all = (): PastProblem[] => rows.labels().flatMap(kind => rows.of(kind))
+  const address = host.settings['edge.address']
+  const own = (): PastProblem[] => all().filter(({ seenBy }) => seenBy[0] === address)
+  /** When each problem of the last look began. */
+  let since = new Map<string, number>()
+
+  function put(row: PastProblem): void {
+    if (host.isClockRight() && !host.mayBeTestRestore()) unlessFault(() => rows.add(row.kind, row))
+  }
+
+  function begin(sighting: Sighting, beganAt: number): void {
+    const open = { state: 'open', lastAt: host.date() } as const
+    const recent = own().filter(({ key, lastAt }) => key === sighting.key && lastAt > beganAt - flappingMs)
+    const [last] = recent.sort(newestFirst)
+    // A crash must not count as one more planned stop.
+    if (
+      last &&
+      (recent.length >= 3 || last.times > 1) &&
+      (last.kind !== 'edge' || last.what === sighting.what)
+    )
+      put({ ...last, ...open, times: last.times + 1 })
+    else
+      put({ ...sighting, ...open, what: sighting.what.slice(0, 500), seenBy: [address], beganAt, times: 1 })
+  }
+
+  /** A problem counts from its second look, so that a few lost packets leave no row. */
+  function look(sightings: readonly Sighting[]): void {
+    const [now, before] = [host.date(), since]
+    const present = new Map(sightings.slice(0, sightingsMax).map(one => [one.key, one]))
+    since = new Map([...present.keys()].map(key => [key, before.get(key) ?? now]))
+    for (const row of own().filter(({ state }) => state === 'open')) {
+      const lastAt = row.lastAt + 1
+      // The row is from an earlier run, so the problem may have ended at any time since.
+      if (!before.has(row.key) && !isOwnOutage(row)) put({ ...row, state: 'lost', lastAt })
+      else if (!present.delete(row.key)) put({ ...row, state: 'ended', lastAt: Math.max(now, lastAt) })
+      else if (now - lastAt >= renewMs) put({ ...row, lastAt: now })
+    }
+    for (const [key, sighting] of present) if (before.has(key)) begin(sighting, before.get(key)!)
+  }
+
+  return {
+    /** Call it when the edge serves. `crashedAt` is the last sign of life of a run that was not stopped. */
+    start(problems: Problems, targets: Targets, crashedAt?: number): void {
+      const met = new Set<string>()
+      const turn = async (): Promise<void> =>
+        look([...missingEdges(host.peers, problems, met), ...otherProblems(address, problems, targets)])
+      if (crashedAt !== undefined) begin(outage(address, 'crashed or lost power'), Math.floor(crashedAt))
+      look(missingEdges(host.peers, problems, met))
+      host.stack.defer(() => begin(outage(address, 'was stopped'), host.date()))
+      host.every(lookMs, 'noting problems', turn)
+    },
+    /** Returns what `reader` may see, newest first. A `subject` leaves out the problems of other sites and domains. */
+    list(reader: string, subject?: string): PastProblem[] {
+      const { peers, sites, team, date } = host
+      const alive = peers.members().map(edge => edge.address)
+      const current = (row: PastProblem): PastProblem =>
+        alive.includes(row.seenBy[0]!) ? { ...row, lastAt: date() } : { ...row, state: 'lost' }
+      const isAdministrator = may(team(), reader, 'administer', { owner: '' }, date())
+      const labels = team().labels()
+      const hasSite = isAdministrator || labels.some(label => sites.may(reader, 'logs', label))
+      return merged(all().map(row => (row.state === 'open' ? current(row) : row))).flatMap(row => {
+        const { kind, site, domain } = row
+        if (sharedKinds.includes(kind)) return hasSite ? { ...row, what: withoutPaths(row.what) } : []
+        if (subject !== undefined && subject !== site && subject !== domain) return []
+        const isPrivate = kind === 'service'
+        const target = {
+          kind: isPrivate ? kind : domain ? 'record' : 'origin',
+          site,
+          domain,
+          isPrivate,
+        } as const
+        return isAdministrator || maySeeTarget({ network: sites, team }, reader, target) ? row : []
+      })
+    },
+  }
+}
+
+/** Drops the oldest rows of the most frequent problems. All edges keep the same, in whatever order they arrive. */
+function surplusOf(rows: PastProblem[]): PastProblem[] {
+  if (rows.length <= kindRowsMax) return []
+  const groups = Map.groupBy(rows.sort(newestFirst), ({ key }) => key)
+  const ranked = [...groups.values()].flatMap(group => group.map((row, rank) => ({ row, rank })))
+  ranked.sort((a, b) => a.rank - b.rank || newestFirst(a.row, b.row))
+  return ranked.slice(kindRowsMax).map(({ row }) => row)
+}
+
+/** Makes one row of the accounts that overlap. Only an edge itself knows why it was away. */
+function merged(rows: PastProblem[]): PastProblem[] {
+  const byKey = new Map<string, PastProblem[]>()
+  for (const row of rows.sort(newestFirst).reverse()) {
+    const earlier = byKey.get(row.key) ?? []
+    const last = earlier[0] && row.beganAt <= earlier[0].lastAt + lookMs ? earlier.shift()! : row
+    const { lastAt, state } = row.lastAt >= last.lastAt ? row : last
+    const seenBy = [...new Set([...last.seenBy, ...row.seenBy])].sort()
+    const { what } = isOwnOutage(row) ? row : last
+    earlier.unshift({ ...last, what, lastAt, state, seenBy, times: Math.max(last.times, row.times) })
+    byKey.set(row.key, earlier)
+  }
+  return [...byKey.values()].flat().sort(newestFirst)
+}
