@@ -12,7 +12,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { activityRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { checkMember, type MemberCheckOptions } from '../access/check-member.ts'
 import type { Network } from '../live-network.ts'
-import type { ProblemHistory } from '../monitoring/problem-history.ts'
+import type { ProblemHistory } from '../notifications/problem-history.ts'
 import { publisherApi } from '../publish/api/publisher.ts'
 import type { SharedStatements, StatementExchange } from '../statement-exchange.ts'
 

@@ -7,12 +7,13 @@ import { unlessFault } from '../../base/fault.ts'
 import { withoutPaths } from '../../base/text/without-paths.ts'
 import { dayMs } from '../../base/time-units.ts'
 import { may } from '../../registry-contract/names/rights.ts'
+import { targetKinds } from '../health/api/health.ts'
 import { maySeeTarget } from '../health/io/health-routes.ts'
 import type { Problems } from '../health/problems.ts'
 import type { Targets } from '../health/targets.ts'
 import type { BaseHost } from '../host.ts'
+import { type PastProblem, pastProblem } from '../monitoring/api.ts'
 import type { Statements } from '../statement-table.ts'
-import { type PastProblem, pastProblem } from './api.ts'
 import { missingEdges, otherProblems, outage, type Sighting } from './present-problems.ts'
 
 const lookMs = 5000
@@ -102,19 +103,17 @@ export async function openProblemHistory(host: BaseHost) {
         alive.includes(row.seenBy[0]!) ? { ...row, lastAt: date() } : { ...row, state: 'lost' }
       const isAdministrator = may(team(), reader, 'administer', { owner: '' }, date())
       const labels = team().labels()
-      const hasSite = isAdministrator || labels.some(label => sites.may(reader, 'logs', label))
+      const hasSite = labels.some(label => sites.may(reader, 'logs', label))
       return merged(all().map(row => (row.state === 'open' ? current(row) : row))).flatMap(row => {
         const { kind, site, domain } = row
-        if (sharedKinds.includes(kind)) return hasSite ? { ...row, what: withoutPaths(row.what) } : []
-        if (subject !== undefined && subject !== site && subject !== domain) return []
-        const isPrivate = kind === 'service'
-        const target = {
-          kind: isPrivate ? kind : domain ? 'record' : 'origin',
-          site,
-          domain,
-          isPrivate,
-        } as const
-        return isAdministrator || maySeeTarget({ network: sites, team }, reader, target) ? row : []
+        const isShared = sharedKinds.includes(kind)
+        if (!isShared && subject !== undefined && subject !== site && subject !== domain) return []
+        if (isAdministrator) return row
+        if (isShared) return hasSite ? { ...row, what: withoutPaths(row.what) } : []
+        const target = { kind: targetKinds.find(one => one === kind) ?? 'origin', site, domain }
+        return maySeeTarget({ network: sites, team }, reader, { ...target, isPrivate: kind === 'service' })
+          ? row
+          : []
       })
     },
   }

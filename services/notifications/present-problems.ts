@@ -5,8 +5,8 @@ import type { Problems } from '../health/problems.ts'
 import type { Targets } from '../health/targets.ts'
 import type { Peers } from '../host.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { explainedSites, keyOf, problemFacts, withoutSymptoms } from '../notifications/facts.ts'
-import type { PastProblem } from './api.ts'
+import type { PastProblem } from '../monitoring/api.ts'
+import { explainedSites, keyOf, problemFacts, withoutSymptoms } from './facts.ts'
 
 export type Sighting = Pick<PastProblem, 'key' | 'kind' | 'what' | 'edge' | 'site' | 'domain'>
 

@@ -1,0 +1,205 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { silentLog } from '../../base/io/log.ts'
+import { dayMs } from '../../base/time-units.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
+import type { TargetHealth } from '../health/api/health.ts'
+import { Problems } from '../health/problems.ts'
+import { Targets } from '../health/targets.ts'
+import type { Host, Peers } from '../host.ts'
+import type { PastProblem } from '../monitoring/api.ts'
+import type { Statements } from '../statement-table.ts'
+import { ann, bob, eve, TestNetwork } from '../testing-host.ts'
+import { openProblemHistory } from './problem-history.ts'
+
+const admin = `0x${'1'.repeat(40)}`
+const addressOf = (number: number): string => `192.0.2.${number}`
+const minuteMs = 60_000
+
+/** `admin` administers it. Ann has the site `shop`, Bob has `blog`, and Eve is a stranger. */
+async function startNetwork(count: number) {
+  const network = Object.assign(new TestNetwork(), { trustsEdges: true })
+  network.owners.set('shop', ann).set('blog', bob)
+  const roster = {
+    member: (account: string) => (account === admin ? { role: 'administrator', sites: 'all' } : undefined),
+    key: () => undefined,
+    devices: new Map(),
+  }
+  const team = { rosterOf: () => roster, labels: () => [...network.owners.keys()] } as unknown as Team
+  const world = { network, targets: [] as TargetHealth[], departed: [] as string[], start, kill }
+  async function start(number: number, crashedAt?: number, peers: Partial<Peers> = {}) {
+    const base = network.start(number, {
+      settings: { 'edge.address': addressOf(number) },
+      peers: { departed: () => world.departed, ...peers },
+    })
+    const state = { isKilled: false, rows: undefined as unknown as Statements<PastProblem> }
+    const host: Host = {
+      ...base,
+      team: () => team,
+      // A killed process writes nothing more.
+      isClockRight: () => !state.isKilled,
+      statements: { open: async kind => (state.rows = (await base.statements.open(kind)) as never) },
+    }
+    const [history, problems, targets] = [
+      await openProblemHistory(host),
+      new Problems(silentLog),
+      new Targets(),
+    ]
+    targets.readFrom(() => world.targets)
+    history.start(problems, targets, crashedAt)
+    const edge = Object.assign(state, {
+      problems,
+      list: (reader = admin, of?: string) => history.list(reader, of),
+    })
+    edges.set(number, edge)
+    return edge
+  }
+  async function kill(number: number): Promise<number> {
+    edges.get(number)!.isKilled = true
+    await network.stop(number)
+    return network.clock.now()
+  }
+  const edges = new Map<number, { isKilled: boolean }>()
+  const started = []
+  for (let number = 1; number <= count; number++) started.push(await start(number))
+  await network.pass(10_000, 1000)
+  return Object.assign(world, { edges: started, pass: (ms: number) => network.pass(ms, 1000) })
+}
+
+const failing = (kind: TargetHealth['kind'], site: string): TargetHealth => ({
+  ...{ id: `${kind} ${site}`, kind, site, name: 'http://app', target: 'http://app', check: '' },
+  ...{ state: 'failing', reason: 'its port is closed', since: 0, changes: [], affectsVisitors: true },
+})
+const summaryOf = (rows: readonly PastProblem[]) => rows.map(({ what, state }) => `${state}: ${what}`)
+
+function assertPeriod({ beganAt, lastAt }: PastProblem, from: number, ms: number): void {
+  assert.ok(Math.abs(beganAt - from) <= 6000, `it began ${beganAt - from} ms late`)
+  assert.ok(Math.abs(lastAt - from - ms) <= 6000, `it ended ${lastAt - from - ms} ms late`)
+}
+
+for (const downMs of [20_000, 100_000])
+  test(`a death of ${downMs / 1000} s is one row at every edge, also after its witnesses are gone`, async () => {
+    const { edges, pass, kill, start } = await startNetwork(3)
+    const diedAt = await kill(3)
+    await pass(downMs)
+    assert.deepEqual(summaryOf(edges[0]!.list()), ['open: the edge 192.0.2.3 does not answer'])
+    const third = await start(3, diedAt)
+    await pass(20_000)
+    const rows = third.list()
+    assert.deepEqual(summaryOf(rows), ['ended: the edge 192.0.2.3 crashed or lost power'])
+    assert.deepEqual(rows[0]!.seenBy, [1, 2, 3].map(addressOf))
+    assertPeriod(rows[0]!, diedAt, downMs)
+    for (const edge of edges.slice(0, 2)) assert.deepEqual(edge.list(), rows)
+    const fourth = await start(4)
+    await pass(10_000)
+    for (const number of [1, 2, 3]) await kill(number)
+    assert.deepEqual(fourth.list(), rows)
+  })
+
+test('an only edge tells a planned stop from a crash, and does not invent the end of a problem', async () => {
+  const { network, edges, pass, kill, start } = await startNetwork(1)
+  edges[0]!.problems.set('disk', 'the disk is full')
+  await pass(11 * minuteMs)
+  await network.stop(1)
+  const stoppedAt = network.clock.now()
+  await pass(30 * minuteMs)
+  await start(1)
+  await pass(minuteMs)
+  const diedAt = await kill(1)
+  await pass(minuteMs)
+  const [crash, stop, disk, ...others] = (await start(1, diedAt)).list()
+  assert.deepEqual(summaryOf([crash!, stop!, ...others]), [
+    'ended: the edge 192.0.2.1 crashed or lost power',
+    'ended: the edge 192.0.2.1 was stopped',
+  ])
+  assertPeriod(crash!, diedAt, minuteMs)
+  assertPeriod(stop!, stoppedAt, 30 * minuteMs)
+  assert.deepEqual([disk!.state, Math.floor((disk!.lastAt - disk!.beganAt) / minuteMs)], ['lost', 10])
+})
+
+test('other edges name a planned stop and an unfit edge, but neither a new edge nor a moment of silence', async () => {
+  const world = await startNetwork(2)
+  const { network, pass, start } = world
+  const unfit = new Set([TestNetwork.peerOf(1)])
+  const all = network.start(9).peers.members
+  const third = await start(3, undefined, { live: () => all().filter(({ peer }) => !unfit.has(peer)) })
+  await pass(minuteMs)
+  unfit.clear()
+  await pass(10_000)
+  unfit.add(TestNetwork.peerOf(1))
+  await pass(4000)
+  unfit.clear()
+  await pass(20_000)
+  assert.deepEqual(third.list(), [])
+  unfit.add(TestNetwork.peerOf(1))
+  await pass(20_000)
+  world.departed.push(TestNetwork.peerOf(2))
+  await network.stop(2)
+  await pass(20_000)
+  assert.deepEqual(summaryOf(third.list()), [
+    'open: the edge 192.0.2.2 was stopped',
+    'open: the edge 192.0.2.1 runs, but is not fit to serve',
+  ])
+})
+
+test('a route and an origin are one row each, and members see only what concerns their sites', async () => {
+  const world = await startNetwork(3)
+  const { edges, pass } = world
+  const route = { subject: '192.0.2.1-192.0.2.2', cause: 'the route is broken' }
+  for (const { problems } of edges.slice(0, 2)) problems.setAll('route', [route])
+  edges[0]!.problems.set('disk', 'the disk of /srv/secret is full')
+  edges[0]!.problems.setAll('credential', [{ subject: 'shop', cause: 'a key expires' }])
+  for (const { problems } of edges)
+    problems.siteFailures = ['shop', 'blog'].map(site => ({ site, reason: 'it fails', isLasting: false }))
+  world.targets.push(failing('origin', 'shop'))
+  await pass(30_000)
+  const kindsFor = (reader: string, subject?: string) =>
+    edges[2]!
+      .list(reader, subject)
+      .map(({ kind, seenBy }) => `${kind} ${seenBy.length}`)
+      .sort()
+  assert.deepEqual(kindsFor(admin), ['credential 1', 'disk 1', 'errors 3', 'origin 3', 'route 2'])
+  assert.deepEqual(kindsFor(admin, 'shop'), ['disk 1', 'origin 3', 'route 2'])
+  assert.deepEqual(kindsFor(ann), ['disk 1', 'origin 3', 'route 2'])
+  assert.deepEqual(kindsFor(bob), ['disk 1', 'errors 3', 'route 2'])
+  assert.deepEqual([kindsFor(bob, 'shop'), kindsFor(eve)], [['disk 1', 'route 2'], []])
+  assert.doesNotMatch(JSON.stringify(edges[2]!.list(bob)), /shop|secret/)
+  assert.equal(
+    edges[2]!.list().find(({ kind }) => kind === 'origin')!.what,
+    'the origin http://app of shop is failing: its port is closed. Visitors are affected',
+  )
+})
+
+test('a flapping problem takes three rows', async () => {
+  const world = await startNetwork(2)
+  for (let i = 0; i < 40; i++) {
+    world.targets = [failing('origin', 'shop')]
+    await world.pass(15_000)
+    world.targets = []
+    await world.pass(15_000)
+  }
+  assert.deepEqual(
+    world.edges[0]!.list().map(({ times }) => times),
+    [38, 1, 1],
+  )
+})
+
+test('a frequent problem displaces only its own rows, and none is taken after 90 days', async () => {
+  const { network, edges } = await startNetwork(1)
+  const { rows, list } = edges[0]!
+  const add = (key: string, at: number) =>
+    rows.add('origin', {
+      ...{ key, kind: 'origin', what: key, seenBy: [addressOf(2)] },
+      ...{ beganAt: at, lastAt: at, state: 'ended', times: 1 },
+    })
+  const now = network.clock.now()
+  add('rare', now)
+  for (let i = 1; i <= 2050; i++) add('frequent', now + i * minuteMs)
+  assert.deepEqual(
+    [list().length, list()[0]!.beganAt, list().at(-1)!.key],
+    [2000, now + 2050 * minuteMs, 'rare'],
+  )
+  await network.stop(1)
+  await network.clock.pass(90 * dayMs + minuteMs, dayMs)
+  assert.deepEqual([add('old', now), add('recent', now + 2 * dayMs)], ['old', 'new'])
+})
