@@ -97,6 +97,9 @@ function parseCanonical(text: string): CID | undefined {
   return cid
 }
 
+/** Whether `text` is the usual spelling of a SHA-256 CID. Creates no CID object. */
+export const isCanonicalCid = (text: string): boolean => decodeCanonical(text) !== undefined
+
 const decoded = new Uint8Array(canonicalBytes)
 const decodedDigest = decoded.subarray(4)
 

@@ -37,6 +37,8 @@ export type WalkOptions = {
    * `totalBytes` is the size of the block and everything below it, as its parent claims; 0 for the root.
    */
   readonly visit: (cid: CID, totalBytes: number) => Promise<Uint8Array | undefined>
+  /** Returns true for a block without links that it has visited without waiting. `visit` gets the others. */
+  readonly visitNow?: ((leaf: CID) => boolean) | undefined
   readonly blocksMax: number
   /** Maximum number of concurrent visits. */
   readonly windowBlocks: number
@@ -100,7 +102,7 @@ export async function walk(options: WalkOptions): Promise<number> {
       const key = formatCid(link.cid)
       const isNode = link.cid.code === dagPbCodec
       ;(isNode ? nodes : leaves).push(key)
-      if (!isNew(key, depth)) continue
+      if (!isNew(key, depth) || (!isNode && options.visitNow?.(link.cid))) continue
       if (isNode && options.known?.linksOf(key) !== undefined) visitKnown(key, options.known, depth + 1)
       else waiting.push({ cid: link.cid, totalBytes: link.totalBytes, depth: depth + 1 })
     }

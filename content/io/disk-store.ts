@@ -12,8 +12,8 @@
 // it is stored, and again when it is read after its file has changed, because an edge that serves damaged blocks loses
 // its reputation. An embedded database was rejected: lmdb doubles small values, classic-level rewrites large ones.
 
-import { type Dirent, readFileSync } from 'node:fs'
-import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { type Dirent, readFileSync, statSync } from 'node:fs'
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { sizeText } from '../../base/bytes.ts'
@@ -31,7 +31,7 @@ import {
   requireBlockSize,
   verifiedBlock,
 } from '../dag/block.ts'
-import { formatCid, parseCid, verifies } from '../dag/cid.ts'
+import { formatCid, isCanonicalCid, parseCid, verifies } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import { EvictionPolicy } from '../store/eviction.ts'
 import { type BlockFiles, blockPathOf, shardOf } from './block-files.ts'
@@ -323,20 +323,18 @@ async function restoreBlocks(
   for (const shard of await readdir(join(options.folder, 'shards'), { withFileTypes: true })) {
     if (!shard.isDirectory()) continue
     const path = join(options.folder, 'shards', shard.name)
-    const files = await readdir(path, { withFileTypes: true })
-    const stats = files
-      .filter(file => isBlockName(file, shard.name))
-      .map(async file => {
-        const stats = await stat(join(path, file.name))
-        verified.restore(file.name, versionOf(stats), list)
-        return {
-          key: file.name,
-          sizeBytes: stats.size,
-          writtenAt: stats.mtimeMs,
-          createdAt: stats.birthtimeMs,
-        }
+    for (const file of await readdir(path, { withFileTypes: true })) {
+      if (!isBlockName(file, shard.name)) continue
+      // A call through the thread pool takes several times the CPU time. Other work runs between the folders.
+      const stats = statSync(`${path}/${file.name}`)
+      verified.restore(file.name, versionOf(stats), list)
+      found.push({
+        key: file.name,
+        sizeBytes: stats.size,
+        writtenAt: stats.mtimeMs,
+        createdAt: stats.birthtimeMs,
       })
-    found.push(...(await Promise.all(stats)))
+    }
   }
   found.sort((a, b) => a.writtenAt - b.writtenAt || (a.key < b.key ? -1 : 1))
   for (const { key, sizeBytes, writtenAt, createdAt } of found) {
@@ -368,6 +366,7 @@ function isTorn(path: string, key: string, sizeBytes: number): boolean {
 /** Other files are ignored. */
 function isBlockName(file: Dirent, shard: string): boolean {
   if (!file.isFile() || shardOf(file.name) !== shard) return false
+  if (isCanonicalCid(file.name)) return true
   try {
     return formatCid(parseCid(file.name)) === file.name
   } catch {

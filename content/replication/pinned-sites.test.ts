@@ -222,6 +222,30 @@ describe('after a restart', () => {
     assert.equal(again.roots().complete.length, 2)
   })
 
+  test('stored files are pinned without a task for each, except those that are denied by now', async () => {
+    const tree = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`${i}.txt`, `file ${i}`]))
+    const { root, blocks, get } = await buildFixture(tree)
+    const store = createMemoryStore({ bytesMax: 1e6 })
+    for (const block of blocks.values()) await store.put(block)
+    const [denied, ...others] = blocks.values()
+    let pauses = 0
+    const keep = createPinnedSites({
+      ...limits,
+      blocks: { getOfSite: get },
+      store,
+      rootsFile: memoryWanted([formatCid(root)]),
+      windowBlocks: 4,
+      skips: (_, cid) => cid.equals(denied!.cid),
+      pause: async () => void pauses++,
+    })
+    await keep.restore()
+    assert.equal(pauses, 2)
+    const bytes = others.reduce((sum, block) => sum + block.bytes.length, 0)
+    assert.deepEqual(await keep.pin(root), { blocks: 100, bytes, addedBytes: bytes })
+    assert.equal(store.usage().pinnedBytes, bytes)
+    assert.equal(await store.delete(denied!.cid), true)
+  })
+
   test('a site is complete only when its blocks and the list of roots are on the disk', async () => {
     const { root, blocks } = await site()
     const full = (): Promise<void> => Promise.reject(new Fault('store/full', 'the disk has no space left'))

@@ -271,6 +271,9 @@ async function fetchAll(
     }
     return absent
   }
+  // At a start, a task for each stored file would cost more than its pin. Fetches keep their pauses.
+  const visitNow = (leaf: CID): boolean =>
+    !options.skips?.(root, leaf) && visitStored([formatCid(leaf)]).length === 0
   const nodes = new Map<string, NodeLinks>()
   await walk({
     root,
@@ -278,6 +281,7 @@ async function fetchAll(
     blocksMax,
     signal: both,
     visit: (cid, totalBytes) => visit(cid, totalBytes).catch(fail),
+    visitNow: options.onMissing && visitNow,
     known: { linksOf: storedLinks.linksOf, visitStored },
     onNode: (node, links) => nodes.set(node, links),
   })

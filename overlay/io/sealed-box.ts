@@ -26,6 +26,8 @@ import { Fault } from '../../base/fault.ts'
 const keyBytes = 32
 const tagBytes = 16
 const nonce = new Uint8Array(12)
+/** X25519 keys by identity. Converting one costs more than opening a box, and a start opens hundreds. */
+const privateKeys = new WeakMap<KeyObject, KeyObject>()
 
 /** `purpose` must be the same when the box is opened. `to` is a raw Ed25519 public key. */
 export function sealBox(plaintext: Uint8Array, to: Uint8Array, purpose: string): Uint8Array {
@@ -41,7 +43,8 @@ export function sealBox(plaintext: Uint8Array, to: Uint8Array, purpose: string):
 export function openSealedBox(box: Uint8Array, identity: KeyObject, purpose: string): Uint8Array {
   if (box.length < keyBytes + tagBytes) throw unreadable()
   const ephemeral = box.subarray(0, keyBytes)
-  const own = privateX25519(identity)
+  const own = privateKeys.get(identity) ?? privateX25519(identity)
+  privateKeys.set(identity, own)
   const ownPublic = publicBytesOf(createPublicKey(own))
   try {
     const key = cipherKey(own, ephemeral, concatBytes([ephemeral, ownPublic]), purpose)
