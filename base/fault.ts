@@ -250,7 +250,7 @@ export const unknownNameMeaning = 'The edge knows no such site.'
 export interface FaultOptions {
   readonly meaning?: string | undefined
   readonly hint?: string | undefined
-  /** Advice for a terminal, which follows `hint`. The dashboard folds it. */
+  /** Advice for a terminal, which follows `hint`. */
   readonly terminalHint?: string | undefined
   readonly cause?: unknown
   readonly details?: FaultDetails | undefined

@@ -68,8 +68,19 @@ export function parse<S extends Schema>(
   const result = v.safeParse(schema, value, { abortEarly: true, message: explain })
   if (result.success) return result.output as Infer<S>
   const [issue] = result.issues
-  const field = v.getDotPath(issue)?.slice(0, shownMax)
-  throw new Fault(code, `${subject}${field === undefined ? '' : `: "${field}"`} ${issue.message}`)
+  const path = v.getDotPath(issue)?.slice(0, shownMax)
+  // People type such input into forms and options, and have never seen its structure.
+  const field = path && (code === 'input/invalid' ? fieldInWords(issue) : `"${path}"`)
+  throw new Fault(code, `${subject}${field ? `: ${field}` : ''} ${issue.message}`)
+}
+
+/** Returns `"name" of entry 3 of "clients"` for the path `settings.clients.2.name`. */
+function fieldInWords({ path }: v.BaseIssue<unknown>): string {
+  const words = path!.flatMap(({ key }, i) => {
+    if (typeof key === 'number') return `entry ${key + 1}`
+    return typeof path![i + 1]?.key === 'string' ? [] : `"${`${key}`.slice(0, shownMax)}"`
+  })
+  return words.reverse().join(' of ')
 }
 
 /** Like `parse`, for the text of JSON. */

@@ -201,7 +201,7 @@ async function planOrigins(
   for (const site of sites) origins.push(await place(site))
   const unknown =
     way === 'origin'
-      ? 'each origin needs a valid certificate for its hosts: use --ca for the origin certificates of Cloudflare, ' +
+      ? 'each origin needs a valid certificate for its hosts. Use --ca for the origin certificates of Cloudflare, ' +
         'or --proxied origin-http for servers without TLS'
       : 'edges reach the origins without TLS, so others can read the requests in transit'
   const open = 'the origins must accept connections from the edges'

@@ -38,6 +38,5 @@ export type ActionEvent =
         readonly what: string
         readonly meaning: string
         readonly hint: string
-        readonly terminalHint?: string
       }
     }

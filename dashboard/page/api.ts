@@ -5,8 +5,8 @@ import { addressOf, signText } from '../overviews/key-signatures.ts'
 import { askNetwork, isSite, isTeamAddress } from './network-source.ts'
 import { keepSession, type Pass, readSession } from './wallet/session.ts'
 
-/** `code` and `terminalHint` are those of a Fault. */
-export type ActionError = Error & { readonly code?: string | undefined; readonly terminalHint?: string }
+/** `code` is that of a Fault. */
+export type ActionError = Error & { readonly code?: string | undefined }
 
 export const endedText =
   isSite || isTeamAddress

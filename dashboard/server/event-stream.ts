@@ -131,7 +131,6 @@ async function resultOf(running: Promise<unknown>): Promise<ActionEvent> {
 
 function errorEvent(error: unknown): ActionEvent {
   if (!isFault(error)) return { error: { what: `${error}`, meaning: 'This is a bug in inxt.', hint: '' } }
-  const { code, terminalHint } = error
   const [what, meaning, hint] = error.responseLines()
-  return { error: { code, what, meaning, hint, ...(terminalHint && { terminalHint }) } }
+  return { error: { code: error.code, what, meaning, hint } }
 }

@@ -19,7 +19,7 @@ export function requireOperation({ name, input }: Fields): { row: Operation; inp
       hint: 'Reload the page.',
     })
   const row: Operation = operations[name as OperationName]
-  return { row, input: parse(row.input, input, 'input/invalid', `the input of ${name}`) }
+  return { row, input: parse(row.input, input, 'input/invalid', 'the input') }
 }
 
 /** Faults: input/invalid, access/denied, and those of the operation. */

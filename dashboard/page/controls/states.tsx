@@ -1,8 +1,8 @@
 // What a part of the page shows in place of its content: that it waits, has nothing, or has failed.
 
 import type { RenderableProps } from 'preact'
-import type { ActionError } from '../api.ts'
 import { sentenceText } from '../format-text.ts'
+import { splitAdvice } from '../terminal-advice.ts'
 
 export function Loading({ text = 'Loading…' }: { readonly text?: string }) {
   return (
@@ -27,8 +27,22 @@ export function InTerminal({ children }: RenderableProps<object>) {
   )
 }
 
-/** An error is passed whole, because its message lacks the advice for a terminal. */
-export type ProblemText = ActionError | string
+/** An error or a warning, whose advice for a terminal is folded. */
+export function Advised({ message }: { readonly message: string }) {
+  const { text, advice } = splitAdvice(message)
+  return (
+    <>
+      <Message text={text} />
+      {advice && (
+        <InTerminal>
+          <Message text={advice} />
+        </InTerminal>
+      )}
+    </>
+  )
+}
+
+export type ProblemText = Error | string
 
 interface ProblemProps {
   readonly text: ProblemText | null | undefined
@@ -41,15 +55,9 @@ interface ProblemProps {
 export function Problem({ text, effect, retry }: ProblemProps) {
   if (!text) return null
   const message = typeof text === 'string' ? text : text.message
-  const terminalHint = typeof text === 'string' ? '' : text.terminalHint
   return (
     <div class="notice problem wide" role="alert">
-      <Message text={sentenceText(effect ? `${effect}: ${message}` : message)} />
-      {terminalHint && (
-        <InTerminal>
-          <Message text={terminalHint} />
-        </InTerminal>
-      )}
+      <Advised message={sentenceText(effect ? `${effect}: ${message}` : message)} />
       {retry && (
         <div class="buttons">
           <button type="button" onClick={retry}>
@@ -66,7 +74,7 @@ export function Warnings({ texts }: { readonly texts: readonly string[] }) {
     <>
       {texts.map(text => (
         <div key={text} class="notice">
-          <Message text={text} />
+          <Advised message={text} />
         </div>
       ))}
     </>

@@ -34,11 +34,10 @@ export const optionsOf = ({ proxied, dropMx }: ImportChoices) => ({
 
 export function ChoiceFields({ proxied, dropMx }: ImportChoices) {
   return (
-    <details>
-      <summary>Proxied hosts and mail</summary>
+    <>
       <Field label="Hosts behind Cloudflare's proxy" name="proxied" choices={proxyChoices} value={proxied} />
       <Check name="dropMx" label="Import even if a domain loses its mail" isOn={dropMx} />
-    </details>
+    </>
   )
 }
 

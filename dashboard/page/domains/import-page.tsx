@@ -6,7 +6,7 @@ import { lineOf } from '../controls/command-line.ts'
 import { Copyable, submitting, valuesOf } from '../controls/fields.tsx'
 import { Card, Heading } from '../controls/layout.tsx'
 import { useOnChange } from '../controls/on-change.tsx'
-import { Badge, Message, type Tone, Warnings } from '../controls/states.tsx'
+import { Advised, Badge, type Tone, Warnings } from '../controls/states.tsx'
 import { countText, sentenceText } from '../format-text.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { YesButton } from '../wallet/question.tsx'
@@ -165,7 +165,7 @@ function OutcomeLine({ outcome, listed, file, choices }: OutcomeProps) {
       {failure && <Lines tone="bad" texts={failure.message.split('\n', errorLinesShown)} />}
       {failure && (
         <div class="line soft">
-          <Message text={failure.hint} />
+          <Advised message={`\n${failure.hint}`} />
         </div>
       )}
       <Lines tone="warning" texts={warnings} />
@@ -184,7 +184,7 @@ function Lines({ tone, texts }: { readonly tone: string; readonly texts: readonl
     <>
       {texts.map((text, i) => (
         <div key={i} class={`line ${tone}`}>
-          <Message text={sentenceText(text)} />
+          <Advised message={sentenceText(text)} />
         </div>
       ))}
     </>

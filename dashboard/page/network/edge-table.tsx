@@ -56,10 +56,11 @@ export function EdgeTable({ edges, rates, selected }: EdgeTableProps) {
 export function Health({ edge, edges }: Pick<EdgeTableProps, 'edges'> & { readonly edge: EdgeOverview }) {
   const worst = worstOf(checksOf(edge, edges))
   if (worst === undefined) return <Badge tone="good">Serving</Badge>
+  const [tone, label] =
+    worst.state === 'failed' ? (['bad', 'Problem'] as const) : (['warning', 'Warning'] as const)
   return (
     <>
-      <Badge tone={worst.state === 'failed' ? 'bad' : 'warning'}>{edge.report ? worst.name : 'Down'}</Badge>{' '}
-      <Message text={worst.what} />
+      <Badge tone={tone}>{edge.report ? label : 'Down'}</Badge> <Message text={worst.what} />
     </>
   )
 }

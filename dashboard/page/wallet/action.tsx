@@ -75,7 +75,8 @@ const marks = { running: '', done: '✓', failed: '✕' } as const
 
 export function ActionSteps({ action }: { readonly action: ActionState }) {
   const { isRunning, steps, warnings, question, error } = action
-  const ordered = [...steps].sort((a, b) => a.step - b.step)
+  // A title describes the result, which a failed step has not had.
+  const ordered = steps.filter(({ state }) => !(error && state === 'failed')).sort((a, b) => a.step - b.step)
   const isWaiting = isRunning && question === undefined
   return (
     <div class="stack" aria-live="polite">

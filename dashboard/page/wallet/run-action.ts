@@ -1,6 +1,6 @@
 // Runs an action of the server: reads its events, and answers its questions and its requests for signatures.
 
-import { isStandardMeaning, withoutTerminalHint } from '../../../base/fault.ts'
+import { isStandardMeaning } from '../../../base/fault.ts'
 import type { ProgressEvent } from '../../../client/operations/progress.ts'
 import type { Question } from '../../../client/operations/question.ts'
 import {
@@ -72,9 +72,9 @@ export async function runAction<Result>(
 
 /** Omits the standard meaning of a code. Any other one may say what has changed despite the error. */
 function errorOf({ error }: Extract<ActionEvent, { error: object }>): ActionError {
-  const { code, what, meaning, hint, terminalHint = '' } = error
-  const lines = [what, !isStandardMeaning(meaning) && meaning, withoutTerminalHint({ hint, terminalHint })]
-  return Object.assign(new Error(lines.filter(Boolean).join('\n')), { code, terminalHint })
+  const { code, what, meaning, hint } = error
+  const lines = [what, !isStandardMeaning(meaning) && meaning, hint]
+  return Object.assign(new Error(lines.filter(Boolean).join('\n')), { code })
 }
 
 async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {

@@ -74,7 +74,7 @@ export function serverOperation<Given extends Fields, Result>(row: {
   return { ...row, input, needs: 'operator' } as unknown as Checked<Given & { server: typeof server }, Result>
 }
 
-export const site = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/))
+export const site = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be a name such as my-blog'))
 
 export const domain = text(255)
 
