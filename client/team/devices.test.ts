@@ -256,6 +256,11 @@ describe('the devices of members', () => {
     const link = await linkBy(eve, fay)
     const own = await use(await linkBy(eve))
     const { invitation } = await invite(chain, own, { role: 'viewer' })
+    const askFirst = async (question: object) => !JSON.stringify(question).includes('phone of fay')
+    await assert.rejects(setRole(chain, server, { member: 'eve', role: 'publisher', askFirst }), {
+      code: 'input/declined',
+    })
+    assert.deepEqual(await areValid(rescued), [true])
     const demotion = await setRole(chain, server, { member: 'eve', role: 'publisher' })
     assert.equal(demotion.endedInvitations.length, 1)
     assert.deepEqual(demotion.endedDevices, [`phone of fay (${rescued.address.slice(2, 10)})`])

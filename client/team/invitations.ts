@@ -11,6 +11,7 @@ import {
   noEdgeDefaults,
 } from '../../registry-contract/built-in/new-edge-defaults.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Sites } from '../../registry-contract/names/team-change.ts'
@@ -21,7 +22,7 @@ import {
   requireAdministrator,
   type TeamChain,
 } from './members.ts'
-import { reachFor, sendGrants } from './roles.ts'
+import { reachFor, sendGrants, type Warns, warnOfUnknownSites } from './roles.ts'
 import { usualInvitation, usualUsesOf } from './usual-invitation.ts'
 
 export interface InvitationRequest {
@@ -58,7 +59,7 @@ const hoursMax = 366 * 24
 export async function invite(
   chain: TeamChain,
   wallet: Wallet,
-  request: InvitationRequest,
+  request: InvitationRequest & Warns,
 ): Promise<MadeInvitation> {
   const { role, hours = usualInvitation.hours, uses = usualUsesOf(role) } = request
   if (hours < 1 || hours > hoursMax)
@@ -67,6 +68,7 @@ export async function invite(
   const { sites, domains } = reachFor(role, request.sites ?? [], request.domains)
   const list = await requireAdministrator(chain, wallet.address)
   const { rpc, addresses } = chain
+  warnOfUnknownSites((await readTeam(rpc, addresses))!, sites, request)
   const { chainId } = addresses
   const defaults =
     role === 'edge'

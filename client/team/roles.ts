@@ -6,7 +6,10 @@ import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Reach } from '../../registry-contract/names/roster.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
+import type { AsksFirst } from '../operations/question.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { devicesLinkedBy } from './describe-devices.ts'
 import {
   findMember,
@@ -52,7 +55,15 @@ export function reachFor(
   })
 }
 
-interface WantedRole {
+export type Warns = Pick<SignedRequest, 'onWarning'>
+
+/** A right to a free name lets the member register it, so an unknown name is not refused. */
+export function warnOfUnknownSites(team: Team, sites: Sites, { onWarning }: Warns): void {
+  const unknown = sites === 'all' ? [] : sites.filter(label => team.ownersOf(label).length === 0)
+  if (unknown.length > 0) onWarning?.(`There is no site ${unknown.join(', ')} yet. Check the spelling.`)
+}
+
+interface WantedRole extends AsksFirst, Warns {
   readonly member: string
   readonly role: TeamRole
   readonly sites?: Sites | undefined
@@ -75,7 +86,7 @@ function reachAfter(before: ListedMember, wanted: WantedRole): Reach {
 
 /**
  * Changes the role of a member. Without `sites`, a publisher or viewer keeps the present ones, and by default its
- * domains. Faults: access/denied, input/invalid, and those of the chain.
+ * domains. Faults: access/denied, input/invalid, input/declined, and those of the chain.
  */
 export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRole): Promise<RoleChange> {
   const { role } = wanted
@@ -86,33 +97,41 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
     wanted.shown !== undefined &&
     wanted.shown !== JSON.stringify([before.role, before.sites, before.domains])
   )
-    throw new Fault('input/invalid', `the rights of ${before.name} have changed since the page was loaded`, {
-      hint: 'Reload the page, and make your change again.',
+    throw new Fault('input/invalid', `the rights of ${before.name} have changed since the form was opened`, {
+      hint: 'Close it, and make your change again.',
     })
   const unchanged = { before, after: before, endedInvitations: [], endedDevices: [], block: undefined }
   if (before.role === role && (wanted.sites ?? wanted.domains) === undefined) return unchanged
   const { sites, domains } = reachAfter(before, wanted)
   const after = { ...before, role, sites, domains }
   const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
-  const roster = (await readTeam(chain.rpc, chain.addresses))!.people
+  const team = (await readTeam(chain.rpc, chain.addresses))!
+  const roster = team.people
   const isLast = !list.members.some(one => one !== before && one.role === 'administrator')
   if (role !== 'administrator' && isLast && roster.memberOf(wallet.address.toLowerCase()) === account)
     throw new Fault('input/invalid', `${before.name} is the last administrator`, {
       hint: 'Make another member an administrator first. Otherwise only root on a server could change the team.',
     })
+  warnOfUnknownSites(team, wanted.sites ?? [], wanted)
   const keepsDomains = before.domains!.every(domain => domains.includes(domain))
   // A change of the role takes all domains away until they are granted again.
   if (before.role === role && textOf(before.sites) === textOf(sites) && keepsDomains) {
     const added = domains.filter(domain => !before.domains!.includes(domain))
     return { ...unchanged, after, block: await sendGrants(wallet, account, { domains: added }) }
   }
-  const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
-  const block = (await sendGrants(wallet, account, { domains })) ?? blockNumber
   const demoted = role === 'administrator' ? [] : roster.withDevices(account)
   const endedInvitations = list.invitations.flatMap(({ id, key }) =>
     demoted.includes(roster.invitation(key)?.by ?? '') ? id : [],
   )
   const endedDevices = devicesLinkedBy(roster, demoted, wallet.address.toLowerCase())
+  const details = [
+    `${before.name} linked these devices of colleagues, which are revoked: ${endedDevices.join(', ')}.`,
+  ]
+  const question = { kind: 'consent', details, text: `Make ${before.name} a ${role}?` } as const
+  if (endedDevices.length > 0 && (await wanted.askFirst?.(question)) === false)
+    throw new Fault('input/declined', 'Nothing was changed.', { hint: 'Try again, and confirm the change.' })
+  const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
+  const block = (await sendGrants(wallet, account, { domains })) ?? blockNumber
   return { before, after, endedInvitations, endedDevices, block }
 }
 

@@ -8,6 +8,7 @@ import { healthOfSite, rankOfState, type SiteHealth } from '../health/site-state
 import { type OwnSite, ownSites } from '../names/own-sites.ts'
 import { refuseEmpty } from '../operations/optional-lists.ts'
 import { createSteps } from '../operations/progress.ts'
+import type { AsksFirst } from '../operations/question.ts'
 import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { type History, readHistory } from './history.ts'
@@ -18,7 +19,7 @@ import { answeringEdges } from './stale-registrations.ts'
 
 export interface InviteRequest extends SignedRequest, invitations.InvitationRequest {}
 
-export interface RoleRequest extends SignedRequest {
+export interface RoleRequest extends SignedRequest, AsksFirst {
   /** The name or the account of a member. */
   readonly member: string
   readonly role: TeamRole
@@ -78,7 +79,7 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
   return withWallet(request, (chain, wallet) => invitations.revokeInvitation(chain, wallet, request.id))
 }
 
-/** Changes the role, sites or domains of a member. Faults: access/denied, input/invalid, chain/*. */
+/** Changes the role, sites or domains of a member. Faults: access/denied, input/*, chain/*. */
 export async function setRole(request: RoleRequest): Promise<ChangedRole> {
   const { domains, sites: typed = domains === undefined ? 'all' : [] } = request
   const isList = typed !== 'all' && typed !== 'keep'

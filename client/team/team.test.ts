@@ -239,6 +239,27 @@ describe('the administration of a private network', () => {
     assert.equal((await setRole(chain, ada, { member: 'gus', role: 'publisher' })).block, undefined)
   })
 
+  test('a role or an invitation for an unknown site causes a warning', async () => {
+    const warnings: string[] = []
+    const wanted = {
+      role: 'viewer',
+      sites: ['shop', 'shpo'],
+      onWarning: (text: string) => warnings.push(text),
+    } as const
+    await invite(chain, ada, wanted)
+    await setRole(chain, ada, { ...wanted, member: 'vera' })
+    await setRole(chain, ada, { ...wanted, member: 'vera', sites: ['shop'] })
+    assert.deepEqual(warnings, Array(2).fill('There is no site shpo yet. Check the spelling.'))
+  })
+
+  test('a form that has shown other rights changes nothing', async () => {
+    const change = (sites: string[]) =>
+      setRole(chain, ada, { member: 'vera', role: 'publisher', shown: JSON.stringify(['viewer', sites, []]) })
+    await assert.rejects(change(['blog']), /rights of vera have changed/)
+    await change(['shop'])
+    assert.deepEqual(await rightsOf('vera'), ['publisher', ['shop']])
+  })
+
   test('a guest gets the domains of its invitation, and nothing else', async () => {
     const domains = Array.from({ length: 30 }, (_, i) => `d${i + 10}.example`)
     const made = await invite(chain, ada, { role: 'publisher', domains: [...domains, 'D10.Example.'] })

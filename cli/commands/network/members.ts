@@ -6,6 +6,7 @@ import { siteLabel } from '../../../client/project/read-project.ts'
 import { assignSite } from '../../../client/team/assign-site.ts'
 import { listMembers, setRole } from '../../../client/team/team-requests.ts'
 import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
+import { askerAtTerminal } from '../../cost-confirmation.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
@@ -62,6 +63,7 @@ export async function networkRole(
     role,
     sites: isNamed ? omitEmpty(sites) : unnamed,
     domains: omitEmpty(options.domain),
+    askFirst: askerAtTerminal(options),
   })
   warnOfLateEdges(change)
   const { before, after, isChanged, endedInvitations, endedDevices, unconfirmedEdges = [] } = change

@@ -1,6 +1,6 @@
 // The pages below `#domains`: the list, the import of files, and one domain.
 
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
 import { OnChange } from '../controls/on-change.tsx'
 import { Loading, Problem, Warnings } from '../controls/states.tsx'
 import { useOperation } from '../wallet/use-operation.tsx'
@@ -9,26 +9,17 @@ import { DomainList } from './domain-list.tsx'
 import { DomainPage } from './domain-page.tsx'
 import { ImportPage } from './import-page.tsx'
 
-const repeatMs = 15_000
-
 export function Domains({ route }: { readonly route: readonly string[] }) {
   const { visitor, rightsRound } = useVisitor()
-  const { result, error, reload } = useOperation('domain.list', {}, { isKept: false })
-  useEffect(() => {
-    if ((result ?? error) === undefined) return undefined
-    const timer = window.setTimeout(reload, repeatMs)
-    return () => clearTimeout(timer)
-  }, [result, error])
+  const { result, error, reload } = useOperation('domain.list', {}, { isKept: false, repeatMs: 15_000 })
   useEffect(() => void (result && reload()), [rightsRound])
-  // A failed refresh must not close a dialog, or discard the results of an import.
-  const last = useRef(result)
-  last.current = result ?? last.current
-  if (last.current === undefined) return error ? <Problem text={error} retry={reload} /> : <Loading />
+  if (result === undefined) return error ? <Problem text={error} retry={reload} /> : <Loading />
 
-  const { domains, released, warnings } = last.current
+  const { domains, released, warnings } = result
   const { rights } = visitor!
   const mayAdd =
-    rights === null || rights.role === 'administrator' || (rights.role !== 'viewer' && rights.sites === 'all')
+    rights === null ||
+    (rights.role !== 'viewer' && (rights.sites === 'all' || Boolean(rights.domains?.length)))
   // Somebody may type the slash of a reverse zone as it is.
   const wanted = route.join('/')
   // The name of every domain has a dot.

@@ -134,7 +134,7 @@ function OwnEffects() {
 export function Devices({ members }: { readonly members: readonly ListedMember[] }) {
   return (
     <ReadCard
-      of={useOperation('device.list', {})}
+      of={useOperation('device.list', {}, { repeatMs: 10_000 })}
       what="devices"
       title="Linked devices"
       tools={<LinkDevice members={members} />}

@@ -20,7 +20,7 @@ type ListProps = TeamList & { readonly canChange: boolean }
 const people = ['publisher', 'viewer', 'administrator'] as const
 
 export function Members() {
-  const list = useOperation('member.list', {})
+  const list = useOperation('member.list', {}, { repeatMs: 10_000 })
   const { rights } = useVisitor().visitor!
   const canChange = rights?.role === 'administrator'
   const note = 'The team owns all sites and domains. Administrators invite and remove its members.'
@@ -112,7 +112,7 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         sites: siteOption(values),
         domains: wordsIn(values['domains']),
         allSites: values['reach'] === 'all',
-        shown: JSON.stringify([member.role, member.sites, member.domains]),
+        shown: values['shown'],
       })}
       command={values => ({
         command: 'network role',

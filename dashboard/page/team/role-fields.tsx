@@ -58,7 +58,7 @@ export function SiteFields({
           name="sites"
           value={sites === 'all' ? '' : sites.join(', ')}
           placeholder="shop, blog"
-          hint="Their domains are included."
+          hint="Includes the domains that were added on their pages, but no other domain that shows them."
           required={wordsIn(typedDomains).length === 0}
         />
       )}
@@ -82,11 +82,20 @@ interface RoleFieldsProps {
   readonly present?: ListedMember
 }
 
-export function RoleFields({ roles, present }: RoleFieldsProps) {
+export function RoleFields({ roles, present: listed }: RoleFieldsProps) {
+  // The list is refreshed behind the form, which must keep what it has shown.
+  const [present] = useState(listed)
   const [role, setRole] = useState(present?.role ?? roles[0]!)
   const choices = roles.map(one => [one, capitalized(one)] as const)
   return (
     <>
+      {present && (
+        <input
+          type="hidden"
+          name="shown"
+          value={JSON.stringify([present.role, present.sites, present.domains])}
+        />
+      )}
       <div onInput={event => setRole(valueIn(event) as MemberRole)}>
         <Field label="Role" name="role" choices={choices} value={role} hint={roleHints[role]} />
       </div>

@@ -34,13 +34,15 @@ interface ReadOptions {
   readonly signs?: boolean
   /** Whether to cache the result. Not for one that a form edits, because the form would start with stale data. */
   readonly isKept?: boolean
+  /** Pause before the operation runs again. If that fails, the last result stays. */
+  readonly repeatMs?: number
 }
 
 /** Without an input, nothing is read. */
 export function useOperation<Name extends OperationName>(
   name: Name,
   input: InputOf<Name> | undefined,
-  { signs = false, isKept = true }: ReadOptions = {},
+  { signs = false, isKept = true, repeatMs }: ReadOptions = {},
 ): Reading<ResultOf<Name>> {
   const request = input && { name, input }
   const { act, visitor } = useVisitor()
@@ -57,10 +59,22 @@ export function useOperation<Name extends OperationName>(
         if (isKept) results.set(key, result)
         setOutcome({ key, result, warnings })
       },
-      error => left.signal.aborted || setOutcome({ key, error, warnings }),
+      error =>
+        left.signal.aborted ||
+        setOutcome(last => ({ ...(repeatMs && last?.key === key && last), key, error, warnings })),
     )
     return () => left.abort()
   }, [key, round])
+  useEffect(() => {
+    if (repeatMs === undefined || outcome === undefined) return undefined
+    const timer = window.setInterval(() => {
+      // A dialog would vanish with its row, before its outcome is read.
+      if (document.querySelector('dialog[open]')) return
+      clearInterval(timer)
+      reload()
+    }, repeatMs)
+    return () => clearInterval(timer)
+  }, [outcome])
   const own = outcome?.key === key ? outcome : undefined
   const result = (own === undefined ? results.get(key) : own.result) as ResultOf<Name> | undefined
   return {
@@ -96,10 +110,11 @@ export function Read<Result>({
   children,
 }: ReadProps<Result>) {
   if (isLocked) return <Locked what={what} unlock={reload} />
-  if (error !== undefined) return <Problem text={error} retry={reload} />
-  if (result === undefined) return <Loading text={`Reading the ${what}…`} />
+  if (result === undefined)
+    return error ? <Problem text={error} retry={reload} /> : <Loading text={`Reading the ${what}…`} />
   return (
     <>
+      <Problem text={error} retry={reload} />
       <Warnings texts={warnings} />
       {children(result)}
     </>

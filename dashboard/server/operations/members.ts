@@ -72,7 +72,7 @@ export const memberOperations = {
     },
     run({ allSites, ...input }, { request }) {
       const sites = (input.sites ?? input.domains) === undefined ? 'keep' : input.sites
-      return setRole({ ...input, ...request, sites: allSites ? 'all' : sites })
+      return setRole({ ...input, ...request, askFirst: request.ask, sites: allSites ? 'all' : sites })
     },
   }),
   'member.invite': operation({
