@@ -28,6 +28,8 @@ export interface Signer {
     readonly isKeptByTeam?: boolean
     readonly endsAtS: number
     readonly ds?: readonly string[]
+    /** Tag of the newer key-signing key, while the team replaces one. */
+    readonly newKeyTag?: number | undefined
     readonly parentDnskey?: readonly string[]
   }
   /** Explanation and advice, as sentences. */
@@ -71,11 +73,10 @@ export function signerOf(
       ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
     ]
     if (isOfTeam) {
-      const lines = [
-        ...linesWith('The team keeps the key-signing key.'),
-        ...rolloverSteps(ringIn(signing.team!), true),
-      ]
-      return { facts: { ...facts, hasLeft: false }, lines }
+      const ring = ringIn(signing.team!)
+      const lines = [...linesWith('The team keeps the key-signing key.'), ...rolloverSteps(ring, true)]
+      const newKeyTag = ring.keys.findLast(({ role }) => role !== 'zsk')?.tag
+      return { facts: { ...facts, hasLeft: false, ...(ds.length > 1 && { newKeyTag }) }, lines }
     }
     const roster = team.rosterOf(owner) ?? team.people
     const member = roster?.member(account)

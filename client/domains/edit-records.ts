@@ -46,7 +46,7 @@ export function removeRecords(draft: Draft, name: string, type: string, data: st
       'input/invalid',
       `${hostOf(name, domain)} has no ${type} record${data ? ` ${data}` : ''}`,
       {
-        hint: `\`inxt domain dns list ${domain}\` shows the records.`,
+        hint: `Somebody may have changed it. \`inxt domain dns list ${domain}\` shows the records.`,
       },
     )
   }
@@ -63,7 +63,8 @@ export function undoChange(draft: Draft, change: Change): void {
       ({ data }) => !now.some(entry => entry.data === data),
     )
     if ((isWhole || isReplaced) && entriesBeyond(now, after).length > 0) {
-      throw new Fault('dns/conflict', `${name} ${type} has changed since ${change.id.slice(0, 8)}`, {
+      const host = hostOf(name, draft.log.id.domain)
+      throw new Fault('dns/conflict', `${host} ${type} has changed since ${change.id.slice(0, 8)}`, {
         hint: 'Undo the later change first, or set the records that you want.',
       })
     }

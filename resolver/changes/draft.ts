@@ -22,6 +22,7 @@ import { type CompactionTerms, compactionOf } from './compaction.ts'
 import { latestStamps } from './merge-writes.ts'
 import { dropOverrides, hostTypes, isOverrideSet, overrideLine } from './overrides.ts'
 import {
+  addressKinds,
   dataOfEntry,
   entriesBeyond,
   entryLine,
@@ -385,11 +386,13 @@ function invalid(what: string, hint: string): Fault {
   return new Fault('input/invalid', what, { meaning: 'The records were not changed.', hint })
 }
 
+const replaceHint = 'Replace the existing record instead. `inxt domain dns set` does that in one step.'
+
 function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
   if (type === 'SOA' && name !== '@')
     return invalid(`${name} cannot have an SOA record`, 'Delegate it with NS.')
   if (singleTypes.includes(type) && entries.length > 1)
-    return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt domain dns set`.')
+    return invalid(`the name ${name} can have only one ${type} record`, replaceHint)
   if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(isChosenPerQuery))
     return invalid(
       `${name} ${type} cannot have weights, checks or locations`,
@@ -407,13 +410,10 @@ function nameProblem(name: string, types: readonly string[]): Fault | undefined 
   if (types.includes('CNAME')) {
     if (name === '@') return invalid('the domain itself cannot have a CNAME record', 'Use the type ALIAS.')
     const other = types.find(type => !besideAlias.includes(type))
-    if (other !== undefined)
-      return invalid(`${name} would have CNAME and ${other} records`, 'Remove one of them, or use ALIAS.')
+    const hint = addressKinds.includes(other ?? '') ? replaceHint : 'Remove one of them, or use ALIAS.'
+    if (other !== undefined) return invalid(`the name ${name} would have CNAME and ${other} records`, hint)
   }
   const other = types.includes('SITE') ? types.find(type => ['A', 'AAAA', 'ALIAS'].includes(type)) : undefined
   if (other === undefined) return undefined
-  return invalid(
-    `${name} would have SITE and ${other} records`,
-    '`inxt domain dns set` replaces one by the other.',
-  )
+  return invalid(`the name ${name} would have SITE and ${other} records`, replaceHint)
 }

@@ -90,7 +90,12 @@ function OperationDialog<Name extends OperationName>(
 
   const submit = async (given: FormValues, close: () => void): Promise<void> => {
     if (isBlocked || outcome !== undefined) return
-    if (isToReview) return setReviewed(await review(given, action.perform))
+    if (isToReview) {
+      const found = await review(given, action.perform)
+      // The list behind the dialog may be out of date, and is read again when it closes.
+      hasStarted.current ||= found === undefined
+      return setReviewed(found)
+    }
     hasStarted.current = true
     const input = props.input(given, reviewed?.digest ?? '')
     let result: ResultOf<Name> | undefined

@@ -4,7 +4,7 @@ import type { InputOf, ResultOf } from '../../server/operations/all-operations.t
 import { Field, type FormValues } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Message } from '../controls/states.tsx'
+import { Advised } from '../controls/states.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import type { ListedDomain } from './domain-state.tsx'
 
@@ -24,7 +24,7 @@ const keyTasks = [
 function choicesOf({ task, server = '' }: FormValues): InputOf<'dns.sign'> {
   if (task === 'zsk' || task === 'ksk') return { roll: task }
   return task === 'with'
-    ? { with: server.trim() }
+    ? { server: server.trim() }
     : { advance: task === 'advance', alone: task === 'alone', newKey: task === 'newKey' }
 }
 
@@ -39,6 +39,7 @@ export function DnssecButtons({
   const args = domain === undefined ? [] : [domain]
   const all = domain === undefined
   const tasks = [
+    ...(isSigned ? [['', 'Choose a task'] as const] : []),
     ...(all ? [] : [['sign', 'Turn DNSSEC on'] as const]),
     ...(isSigned ? keyTasks : []),
     ['newKey', 'Replace lost keys'],
@@ -52,17 +53,17 @@ export function DnssecButtons({
         operation="dns.sign"
         input={values => ({ domain, ...choicesOf(values) })}
         command={values => {
-          const { newKey, ...options } = choicesOf(values)
+          const { newKey, server, ...options } = choicesOf(values)
           return {
             command: 'domain dns sign',
             arguments: args,
-            options: { all, ...options, 'new-key': newKey },
+            options: { all, ...options, with: server, 'new-key': newKey },
           }
         }}
         done={outcomesOf}
       >
         {!all && <p>Once you turn DNSSEC on, some registries add the DS record by themselves.</p>}
-        <Field label="Task" name="task" value={isSigned ? 'advance' : 'sign'} choices={tasks} />
+        <Field label="Task" name="task" choices={tasks} required />
         {isSigned && (
           <Field
             label="Name server of the new provider"
@@ -103,12 +104,12 @@ export function AllDnssec({ domains }: { readonly domains: readonly ListedDomain
 
 function outcomesOf(outcomes: ResultOf<'dns.sign'>) {
   if (outcomes.length === 0) return 'No domain needed a change.'
-  return outcomes.map(({ domain, hasFailed, lines }) => (
+  return outcomes.map(({ domain, hasFailed, state, lines }) => (
     <div key={domain} class={hasFailed ? 'notice breaks' : 'breaks'}>
-      <b>{domain}</b> {hasFailed ? 'is not done.' : 'is updated.'}
-      {lines.map(line => (
+      <b>{domain}</b> {state}
+      {(hasFailed ? [lines.join('\n')] : lines).map(line => (
         <div key={line}>
-          <Message text={line} />
+          <Advised message={line} />
         </div>
       ))}
     </div>

@@ -48,6 +48,7 @@ const families = [
 ] as const
 const recordsShown = 200
 const linesShown = 12
+const changesMax = 1000
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
@@ -61,7 +62,8 @@ const dropsMx = ({ dropMx }: FormValues): boolean => dropMx !== undefined
 /** `choice` selects another domain. */
 export function Records({ domain, choice }: ZoneProps & { readonly choice?: ComponentChildren }) {
   const list = useOperation('dns.list', { domain })
-  const history = useOperation('dns.history', { domain })
+  const [count, setCount] = useState(20)
+  const history = useOperation('dns.history', { domain, count })
   const subdomains = list.result?.subdomains ?? []
   const exporting = useAction()
   const [exportWarnings, setExportWarnings] = useState<readonly string[]>([])
@@ -126,6 +128,11 @@ export function Records({ domain, choice }: ZoneProps & { readonly choice?: Comp
       {history.result && history.result.changes.length > 0 && (
         <Card class="wide" title="History">
           <History domain={domain} changes={history.result.changes} />
+          {history.result.changes.length === count && count < changesMax && (
+            <button type="button" onClick={() => setCount(changesMax)}>
+              Show earlier changes
+            </button>
+          )}
         </Card>
       )}
     </OnChange>
@@ -214,6 +221,7 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     backup,
     family,
     dropMx,
+    replaces,
   }: FormValues) => ({
     domain,
     name: name.trim(),
@@ -226,6 +234,7 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     isBackup: backup !== undefined,
     family: family ? (Number(family) as 4 | 6) : undefined,
     insteadOf: record?.data,
+    replaces: replaces !== undefined,
     dropMx: dropMx !== undefined,
   })
   const command = (values: FormValues) => {
@@ -233,7 +242,7 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     const choice = { weight: weight?.toString(), check, near, backup: isBackup }
     const options = { ttl: ttlS?.toString(), ...choice, family: family?.toString(), 'instead-of': insteadOf }
     return {
-      command: 'domain dns add',
+      command: values['replaces'] ? 'domain dns set' : 'domain dns add',
       arguments: [domain, name, type, data],
       options: { ...options, 'drop-mx': dropsMx(values) },
     }
@@ -304,6 +313,9 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
           </div>
           <Check name="backup" label="Use it only while all others fail" isOn={record?.isBackup} />
         </details>
+      )}
+      {!record && (
+        <Check name="replaces" label="Replace existing records of this type, or that lead elsewhere" />
       )}
       {mailTypes.includes(type) && <DropMx />}
     </>

@@ -3,7 +3,7 @@
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { lineOf } from '../controls/command-line.ts'
 import { Copyable } from '../controls/fields.tsx'
-import { Card } from '../controls/layout.tsx'
+import { Card, Facts } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { InTerminal, Message, Warnings } from '../controls/states.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
@@ -118,7 +118,7 @@ function Unsigned({ domain, dnssec, isSigned }: ListedDomain) {
 
 function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['signer']> }) {
   const { domain, dnssec, parent, signer } = props
-  const { by, hasLeft, ds = [] } = signer.facts
+  const { by, hasLeft, ds = [], newKeyTag } = signer.facts
   const lines = signer.lines.map(line => (
     <div key={line} class="breaks">
       <Message text={line} />
@@ -130,7 +130,7 @@ function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['si
     <>
       <p>{parent === undefined ? step : `The edges keep its DS record in ${parent}.`}</p>
       {ds.map(text => (
-        <Copyable key={text} text={text} />
+        <DsRecord key={text} text={text} newKeyTag={newKeyTag} />
       ))}
       {dnssec === 'bogus' && <Command command="domain check" domain={domain} />}
       <details>
@@ -138,6 +138,20 @@ function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['si
         {lines}
       </details>
     </>
+  )
+}
+
+const dsFields = ['Key tag', 'Algorithm', 'Digest type', 'Digest']
+
+/** Some registrars take the whole record, and others its fields. */
+function DsRecord({ text, newKeyTag }: { readonly text: string; readonly newKeyTag: number | undefined }) {
+  const fields = text.split(' ')
+  return (
+    <div class="stack breaks">
+      {newKeyTag !== undefined && <b>{Number(fields[0]) === newKeyTag ? 'New key' : 'Old key'}</b>}
+      <Copyable text={text} />
+      <Facts rows={dsFields.map((title, i) => [title, fields[i]])} />
+    </div>
   )
 }
 

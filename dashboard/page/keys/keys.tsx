@@ -13,7 +13,7 @@ import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Warnings } from '../controls/states.tsx'
 import { dayText, timeText } from '../format-text.ts'
 import { lateEdgeTexts, liveVersionText, outcomeOf, textIf } from '../team/outcome.tsx'
-import { capitalized, SiteFields, siteOption, sitesText } from '../team/role-fields.tsx'
+import { capitalized, SiteFields, siteOption, sitesText, wordsIn } from '../team/role-fields.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 
@@ -183,6 +183,7 @@ const scopesIn = (values: FormValues): string[] =>
 function keyOptions(values: FormValues) {
   return {
     site: siteOption(values),
+    domain: wordsIn(values['domains']),
     'all-sites': values['reach'] === 'all',
     scope: scopesIn(values).join(','),
     expires: values['expires'] ? `${values['expires']}d` : undefined,
@@ -200,6 +201,7 @@ function MakeKey({ sites }: Pick<TeamRights, 'sites'>) {
       input={values => ({
         name: values['name']?.trim() ?? '',
         sites: values['reach'] === 'all' ? 'all' : siteOption(values),
+        domains: wordsIn(values['domains']),
         scopes: scopesIn(values),
         days: Number(values['expires']) || undefined,
       })}
@@ -227,7 +229,7 @@ function MakeKey({ sites }: Pick<TeamRights, 'sites'>) {
       )}
     >
       <Field label="Name" name="name" placeholder="github-actions" required />
-      <SiteFields sites={sites === 'all' ? [] : sites} isOnlyNamed={sites !== 'all'} />
+      <SiteFields sites={sites === 'all' ? [] : sites} domains={[]} isOnlyNamed={sites !== 'all'} />
       <fieldset class="scopes">
         <legend>It may</legend>
         {Object.entries(scopeTitles).map(([scope, label]) => (

@@ -25,6 +25,7 @@ export function Domains({ site: { name, domains } }: SiteProps) {
   const { result, error, reload } = useOperation('domain.list', {})
   const all = result?.domains ?? []
   const others = all.filter(({ domain, sites }) => sites.includes(name) && !domains.includes(domain))
+  const none = result?.isPartial ? 'None of your domains' : 'No domain'
   const add = (
     <OperationButton
       needs="manage"
@@ -48,10 +49,10 @@ export function Domains({ site: { name, domains } }: SiteProps) {
     <>
       <Card class="wide" title="Domains" note="A domain that you own can show this site." tools={add}>
         <Problem text={error} retry={reload} />
-        {!error && domains.length + others.length === 0 && <Empty title="No domain shows this site" />}
+        {!error && domains.length + others.length === 0 && <Empty title={`${none} shows this site`} />}
         {others.map(({ domain }) => (
           <p key={domain} class="breaks">
-            <a href={domainLink(domain)}>{domain}</a> shows it by a SITE record.
+            A host of <a href={domainLink(domain)}>{domain}</a> shows it by a SITE record.
           </p>
         ))}
       </Card>

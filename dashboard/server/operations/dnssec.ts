@@ -7,15 +7,22 @@ import {
   signAllDomains,
   unsignAllDomains,
 } from '../../../client/domains/sign-all-domains.ts'
-import { signDomain, unsignDomain } from '../../../client/domains/sign-domain.ts'
+import { type SignedDomain, signDomain, unsignDomain } from '../../../client/domains/sign-domain.ts'
 import { domain, flag, operation, text } from './operation.ts'
 
-type Outcome = DomainOutcome<{ readonly warnings: readonly string[]; readonly nextSteps?: readonly string[] }>
+type Outcome = DomainOutcome<
+  Pick<SignedDomain, 'warnings'> & Partial<Pick<SignedDomain, 'nextSteps' | 'rollover'>>
+>
 
-function summaryOf(outcomes: readonly Outcome[]) {
+const signedText = ({ rollover = [] }: NonNullable<Outcome['result']>): string =>
+  `is signed, and ${rollover.length > 0 ? 'a' : 'no'} key rollover is running.`
+
+/** `state` continues the name of the domain. */
+function summaryOf(outcomes: readonly Outcome[], state?: string) {
   return outcomes.map(({ domain, result, error }) => ({
     domain,
     hasFailed: error !== undefined,
+    state: error ? 'is not done.' : (state ?? signedText(result!)),
     lines: error
       ? [error.message, error.meaning, error.hint]
       : [...(result?.nextSteps ?? []), ...(result?.warnings ?? [])],
@@ -30,23 +37,25 @@ export const dnssecOperations = {
       advance: flag,
       alone: flag,
       newKey: flag,
-      with: v.optional(v.pipe(text(64), v.ip('must be an IP address'))),
+      server: v.optional(v.pipe(text(64), v.ip('must be an IP address'))),
       roll: v.optional(v.picklist(['zsk', 'ksk'])),
     },
-    async run({ domain, roll: role, ...input }, context) {
+    async run({ domain, roll: role, server, ...input }, context) {
       const request = { ...context.request, withoutFolder: true }
-      const choices = { ...input, ...request, roll: role && { role } }
+      const choices = { ...input, ...request, with: server, roll: role && { role } }
       if (domain !== undefined)
         return summaryOf([{ domain, result: await signDomain({ ...choices, domain }) }])
-      return summaryOf(await (input.alone ? finishMoves(request) : signAllDomains(choices)))
+      if (input.alone) return summaryOf(await finishMoves(request), 'has finished its move.')
+      return summaryOf(await signAllDomains(choices))
     },
   }),
   'dns.unsign': operation({
     input: { domain: v.optional(domain) },
     async run({ domain }, context) {
       const request = { ...context.request, withoutFolder: true }
-      if (domain === undefined) return summaryOf(await unsignAllDomains(request))
-      return summaryOf([{ domain, result: await unsignDomain({ ...request, domain }) }])
+      const state = 'is not signed now.'
+      if (domain === undefined) return summaryOf(await unsignAllDomains(request), state)
+      return summaryOf([{ domain, result: await unsignDomain({ ...request, domain }) }], state)
     },
   }),
 }

@@ -5,6 +5,7 @@ import {
   addRecord,
   type ChangeRequest,
   removeRecord,
+  setRecord,
   undoRecordChange,
 } from '../../../client/domains/change-records.ts'
 import type { RecordChange } from '../../../client/domains/change-zone.ts'
@@ -71,7 +72,7 @@ export const domainOperations = {
     run: (input, { request }) => exportRecords({ ...input, ...request }),
   }),
   'dns.history': operation({
-    input: { domain },
+    input: { domain, count: v.optional(whole(1, 1000), 20) },
     run: (input, { request }) => listRecordChanges({ ...input, ...request }),
   }),
   'dns.add': operation({
@@ -84,10 +85,11 @@ export const domainOperations = {
       near: v.optional(text(64)),
       family: v.optional(v.picklist([4, 6])),
       insteadOf: v.optional(data),
+      replaces: flag,
       dropMx: flag,
       shown: v.optional(shown),
     },
-    run: (input, context) => reviewed(addRecord, input, context),
+    run: (input, context) => reviewed(input.replaces ? setRecord : addRecord, input, context),
   }),
   'dns.remove': operation({
     input: { ...record, dropMx: flag },

@@ -27,6 +27,7 @@ export const keyOperations = {
     input: {
       name,
       sites: v.union([v.literal('all'), listOf(name)]),
+      domains: v.optional(listOf(name), []),
       scopes,
       days: v.optional(whole(1, 3660)),
     },
