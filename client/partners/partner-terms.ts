@@ -39,6 +39,27 @@ export function newerCopyLines(
   ]
 }
 
+/** Says what a change gives a partner, and takes from it. Fault input/invalid, so that nobody confirms in vain. */
+export function changeNotices(
+  partners: readonly Partner[],
+  typed: string,
+  domains?: readonly string[],
+): string[] {
+  const found = partnerToRemove(
+    partners.filter(({ role }) => role === 'owner'),
+    typed,
+  )
+  if (found === undefined)
+    throw new Fault('input/invalid', 'there is no such partner, and this is not an invitation', {
+      hint: 'Paste the whole invitation of the other team. `inxt partner list` shows the names of partners.',
+    })
+  const zones = found.copies.flatMap(({ kind, name, state }) =>
+    kind === 'zone' && state !== 'excluded' ? name : [],
+  )
+  const lost = zones.filter(name => domains?.includes(name) === false)
+  return [rulesNotice, ...(lost.length > 0 ? [`The partner stops serving ${lost.join(', ')}.`] : [])]
+}
+
 /** Takes a name or an id. Fault input/invalid if it is ambiguous, so that nobody confirms a removal in vain. */
 export function partnerToRemove(partners: readonly Partner[], typed: string): Partner | undefined {
   const named = partners.filter(({ id, name }) => id === typed || name === typed)

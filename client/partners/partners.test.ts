@@ -13,6 +13,7 @@ import type { EdgeReport } from '../edges/status.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
 import { partnerFindings } from './partner-notes.ts'
 import {
+  changeNotices,
   newerCopyLines,
   partnerToRemove,
   partnerTrust,
@@ -99,9 +100,22 @@ test('only an invitation comes with the terms of trust', async () => {
     if (question.kind === 'consent') shown.push(question.details)
     return false
   }
-  for (const partner of ['inxtpartner1_abc', 'cdn.example.net'])
-    await assert.rejects(addPartner({ partner, ask } as AddPartnerRequest), { code: 'input/declined' })
-  assert.deepEqual(shown, [partnerTrust, [rulesNotice]])
+  const request = { partner: 'inxtpartner1_abc', ask } as AddPartnerRequest
+  await assert.rejects(addPartner(request), { code: 'input/declined' })
+  assert.deepEqual(shown, [partnerTrust])
+})
+
+test('a change names the domains that a partner loses, and needs a partner', () => {
+  const copies = ['a.example', 'b.example'].map(name => ({ kind: 'zone', name, state: 'current' }))
+  const partners = [
+    { id: 'one', name: 'cdn.example.net', role: 'owner', state: 'current', copies } as unknown as Partner,
+  ]
+  assert.deepEqual(changeNotices(partners, 'cdn.example.net'), [rulesNotice])
+  assert.deepEqual(changeNotices(partners, 'one', ['a.example']), [
+    rulesNotice,
+    'The partner stops serving b.example.',
+  ])
+  assert.throws(() => changeNotices(partners, 'garbage'), /no such partner/)
 })
 
 test('joining a network with the invitation of a partner names the right command', () => {

@@ -23,11 +23,11 @@ import { switchVersion } from '../publish/promote-or-rollback.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import {
   allDomainsNotice,
+  changeNotices,
   lostRulesWarning,
   newerCopyLines,
   partnerToRemove,
   partnerTrust,
-  rulesNotice,
   usualQuota,
 } from './partner-terms.ts'
 import { beginLogs } from './partner-zones.ts'
@@ -140,7 +140,10 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
   const later = request.allDomains ? [allDomainsNotice] : []
   if (body.partner.startsWith(partnerInvitationPrefix))
     await requireConsent(request, [...partnerTrust, ...later], 'Trust this partner with your visitors?')
-  else await requireConsent(request, [rulesNotice, ...later], 'Change what this partner gets?')
+  else {
+    const notices = changeNotices(await listPartners(request), body.partner, body.domains)
+    await requireConsent(request, [...notices, ...later], 'Change what this partner gets?')
+  }
   return await withEdges(request, async (ask, chain) => {
     const added = await ask((edge, signed) => callEdge(edge, partnerApi.add, { ...signed, body }))
     const zones = added.copies.filter(({ kind }) => kind === 'zone')

@@ -136,9 +136,9 @@ function Partnership({ partner }: { readonly partner: Partner }) {
           input={() => ({ partner: id })}
           command={() => ({ command: 'partner remove', arguments: [id] })}
           warningsOf={warningsOf}
-          done="The partnership has ended."
+          done={name === '' ? 'The invitation is revoked.' : 'The partnership has ended.'}
         >
-          <p>Only a new invitation can begin it again.</p>
+          <p>{name === '' ? 'No team can use it any more.' : 'Only a new invitation can begin it again.'}</p>
         </OperationButton>
       </div>
     </section>
