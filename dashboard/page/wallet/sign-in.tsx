@@ -155,9 +155,7 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
         ) : (
           <Field label="Your name" name="name" hint="The other members see it." required />
         )}
-        {isForDevice && (
-          <Check name="shared" label="Shared computer: forget the key when its last tab closes" />
-        )}
+        <Check name="shared" label="Shared computer: forget the key when its last tab closes" />
         <button type="submit" class={known && !linked ? '' : 'main'}>
           {isForDevice ? 'Sign in' : 'Join'}
         </button>
@@ -192,7 +190,7 @@ export function VisitorAccount() {
   const { suffix } = useSuffix()
   const nameOf = useAccountName()
   const [place] = useRoute()
-  const [opened, open] = useState<'account' | 'sign-in'>()
+  const [opened, open] = useState<'account' | 'sign-in' | 'sign-out'>()
   const close = (): void => open(undefined)
   const hasUnusedLink = visitor !== undefined && place === 'device'
   useEffect(() => {
@@ -218,9 +216,10 @@ export function VisitorAccount() {
     signOut()
   }
   const ownKey = readSession().key
+  // On a shared computer, the stored key may be the only one of somebody else.
+  const isShared = signedInWith() === 'member' && readMemberKey(suffix)?.privateKey !== ownKey
   const forget = (): void => {
-    // On a shared computer, the stored key may be the only one of somebody else.
-    if (readMemberKey(suffix)?.privateKey === ownKey) forgetMemberKey(suffix)
+    if (signedInWith() === 'member' && !isShared) forgetMemberKey(suffix)
     leave()
   }
   return (
@@ -231,9 +230,20 @@ export function VisitorAccount() {
       {signedInWith() === 'member' && visitor.member !== visitor.address ? (
         <SignOutDevice onRevoked={forget} />
       ) : (
-        <button type="button" onClick={leave}>
+        <button type="button" onClick={isShared ? () => open('sign-out') : leave}>
           Sign out
         </button>
+      )}
+      {opened === 'sign-out' && (
+        <PlainDialog title="Sign out of this shared computer" closeLabel="Cancel" onClose={close}>
+          <p>
+            To sign in again, you need the downloaded key, a linked device, or a link from an administrator.
+          </p>
+          <MemberKeyNotice />
+          <button type="button" class="danger" onClick={leave}>
+            Forget the key
+          </button>
+        </PlainDialog>
       )}
       {opened === 'account' && (
         <PlainDialog title="Your account" onClose={close}>
@@ -256,20 +266,21 @@ export function MemberKeyNotice({ onForget }: { readonly onForget?: () => void }
   const { suffix } = useNetwork()
   const { visitor } = useVisitor()
   const key =
-    signedInWith() === 'member' && visitor?.member === visitor?.address ? readMemberKey(suffix) : undefined
-  const savedItem = `inxt-saved-${key?.privateKey.slice(-4)}`
+    signedInWith() === 'member' && visitor?.member === visitor?.address ? readSession().key : undefined
+  const savedItem = `inxt-saved-${key?.slice(-4)}`
   const [isSaved, setSaved] = useState(localStorage.getItem(savedItem) !== null)
   if (key === undefined || (isSaved && !onForget)) return null
   const save = (): void => {
-    download(`${suffix}.key.json`, `${JSON.stringify(key)}\n`)
+    download(`${suffix}.key.json`, `${JSON.stringify({ version: 1, privateKey: key })}\n`)
     localStorage.setItem(savedItem, '')
     setSaved(true)
   }
   return (
     <div class="notice banner">
       <p>
-        Your key is lost with this browser's data. To keep a way in, link a second device under your name, or
-        download the key and keep it secret.
+        Your key is lost with{' '}
+        {readMemberKey(suffix)?.privateKey === key ? "this browser's data" : 'the last tab'}. To keep a way
+        in, link a second device under your name, or download the key and keep it secret.
       </p>
       <button type="button" onClick={save}>
         Download the key
