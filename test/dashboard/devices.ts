@@ -11,6 +11,7 @@ import { startTeamNetwork, type TeamNetwork } from '../e2e/team-network.ts'
 import { outputOf } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
+import { describeTeamPages } from './team-pages.ts'
 
 const tlsPort = 18_443
 const address = `https://cdn.test:${tlsPort}`
@@ -172,4 +173,8 @@ describe('the devices of a member', { skip: toolsMissing('chromium') }, () => {
     assert.deepEqual(await network.json('ada', 'network device list'), [])
     assert.deepEqual([urlsAndHeaders.filter(text => text.includes('inxt1_')), problems], [[], []])
   })
+
+  describeTeamPages(() => network, openBrowser)
+
+  test('no page has thrown an error', () => assert.deepEqual(problems, []))
 })
