@@ -20,6 +20,7 @@ export type ObjectList = Infer<typeof objectList>
 interface ObjectFile {
   readonly path: string
   readonly key: string
+  readonly size: number
   readonly metadata: ObjectMetadata
 }
 
@@ -44,7 +45,7 @@ export async function readBucketFolder(folder: string): Promise<ObjectFile[]> {
     const { size } = await stat(path).catch(cause => Promise.reject(unreadable(path, cause)))
     if (size > putBytesMax) throw tooLarge(path, putBytesMax)
     const { key, ...metadata } = known.get(file) ?? { key: file }
-    files.push({ path, key, metadata })
+    files.push({ path, key, size, metadata })
   }
   return files
 }

@@ -1,6 +1,7 @@
 // The stored values, databases and buckets of a site.
 
 import { buffer } from 'node:stream/consumers'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readWholeFile, writeWhole } from '../../base/io/file.ts'
@@ -15,6 +16,7 @@ import { edgeReports } from '../edges/status.ts'
 import { readBucketFolder } from '../functions/bucket-folder.ts'
 import { type ListedObjects, SiteBucket } from '../functions/site-bucket.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
+import { createSteps } from '../operations/progress.ts'
 import { labelOf, requireYes, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireTrust } from '../trust/require-trust.ts'
@@ -291,25 +293,34 @@ export async function putFolder(
 ): Promise<{ readonly objects: number; readonly sizeBytes: number }> {
   const { folder, prefix = '', contentType } = request
   const files = await readBucketFolder(folder)
-  return withUsedBucket(request, async bucket => {
-    let sizeBytes = 0
-    for (const [stored, { path, key, metadata }] of files.entries()) {
-      try {
-        const bytes = await readWholeFile(path, putBytesMax)
-        await bucket.put(prefix + key, bytes, {
-          ...metadata,
-          httpFields: { contentType, ...metadata.httpFields },
-        })
-        sizeBytes += bytes.length
-      } catch (cause) {
-        if (!isFault(cause)) throw cause
-        const meaning = `${stored} of ${files.length} objects were stored before it.`
-        throw new Fault(cause.code, `${path}: ${cause.message}`, { meaning, hint: cause.hint, cause })
-      }
-    }
-    return { objects: files.length, sizeBytes }
-  })
+  const stored = { objects: 0, sizeBytes: 0 }
+  const putAll = async (bucket: SiteBucket, advance: (count: number) => void): Promise<void> => {
+    for (const [atOnce, alike] of Map.groupBy(files, ({ size }) => putsAtOnce(size)))
+      await mapConcurrently(alike, atOnce, async ({ path, key, metadata }) => {
+        try {
+          const bytes = await readWholeFile(path, putBytesMax)
+          await bucket.put(prefix + key, bytes, {
+            ...metadata,
+            httpFields: { contentType, ...metadata.httpFields },
+          })
+          stored.objects++
+          stored.sizeBytes += bytes.length
+          advance(1)
+        } catch (cause) {
+          if (!isFault(cause)) throw cause
+          const meaning = `At least ${stored.objects} of ${files.length} objects were stored.`
+          throw new Fault(cause.code, `${path}: ${cause.message}`, { meaning, hint: cause.hint, cause })
+        }
+      })
+  }
+  await withUsedBucket(request, bucket =>
+    createSteps(request.onProgress).bar('store the files', files.length, advance => putAll(bucket, advance)),
+  )
+  return stored
 }
+
+/** Concurrent uploads have at most 4 MiB together, which a slow link sends within the timeout of one. */
+const putsAtOnce = (size: number): number => [64, 16, 4].find(count => count * size <= 4 * 2 ** 20) ?? 1
 
 /** Deletes an object, if it exists. Fault access/denied. */
 export function deleteObject(request: ObjectRequest): Promise<void> {

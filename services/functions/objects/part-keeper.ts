@@ -50,6 +50,8 @@ export class PartKeeper {
   readonly #held = new Map<string, Held>()
   readonly #recount = batchRuns(async () => void (await this.#readIndex()))
   #arrivingBytes = 0
+  /** Sizes of the held parts. Undefined after any change but a new part. */
+  #sums: { used: number; stored: number } | undefined
 
   constructor(options: KeeperOptions) {
     this.#options = options
@@ -70,7 +72,7 @@ export class PartKeeper {
     const release = await this.#reserve(size)
     try {
       const root = await this.#options.pins.add(chunks)
-      this.#held.set(root, { size, heldAt: this.#options.now() })
+      this.#keep(root, size).heldAt = this.#options.now()
       return root
     } finally {
       release()
@@ -81,8 +83,7 @@ export class PartKeeper {
   async hold(root: string, size: number): Promise<void> {
     const { pins, now } = this.#options
     const release = this.#held.has(root) ? undefined : await this.#reserve(size)
-    const held = this.#held.get(root) ?? { size, heldAt: 0 }
-    this.#held.set(root, held)
+    const held = this.#keep(root, size)
     release?.()
     held.heldAt = Number.POSITIVE_INFINITY
     await pins.fetch(root, held.size).finally(() => (held.heldAt = now()))
@@ -106,6 +107,7 @@ export class PartKeeper {
       if (known === undefined) storedBytes += counted(size)
       if (known !== undefined || storedBytes <= 2 * bytesMax) {
         this.#held.set(root, Object.assign(known ?? { heldAt: now() }, { size }))
+        this.#sums = undefined
         await pins.fetch(root, size).catch(withoutFault)
       }
       isComplete &&= pins.isComplete(root)
@@ -126,6 +128,7 @@ export class PartKeeper {
     for (const [root, held] of this.#held) {
       if (!isDue(held)) continue
       this.#held.delete(root)
+      this.#sums = undefined
       releases.push(this.#options.pins.release(root).catch(withoutFault))
       if (releases.length === pageKeys) await Promise.all(releases.splice(0))
     }
@@ -149,13 +152,23 @@ export class PartKeeper {
     return () => void (this.#arrivingBytes -= counted(size))
   }
 
+  #keep(root: string, size: number): Held {
+    if (!this.#held.has(root)) {
+      const { used, stored } = this.#bytes()
+      this.#sums = { used: used + counted(size), stored: stored + counted(size) }
+      this.#held.set(root, { size, heldAt: 0 })
+    }
+    return this.#held.get(root)!
+  }
+
   #bytes(): { used: number; stored: number } {
+    if (this.#sums !== undefined) return this.#sums
     const sums = { used: 0, stored: 0 }
     for (const { size, unnamedAt } of this.#held.values()) {
       sums.stored += counted(size)
       if (unnamedAt === undefined) sums.used += counted(size)
     }
-    return sums
+    return (this.#sums = sums)
   }
 
   /** Returns the sizes of the named parts, and marks the others. */
@@ -166,6 +179,7 @@ export class PartKeeper {
     const now = this.#options.now()
     for (const [root, held] of this.#held)
       held.unnamedAt = named.has(root) ? undefined : (held.unnamedAt ?? now)
+    this.#sums = undefined
     return named
   }
 
