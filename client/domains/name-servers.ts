@@ -53,7 +53,7 @@ export async function standingOf(
   { rpc, addresses }: Chain,
   { name, owner }: Pick<ClaimEntry, 'name' | 'owner'>,
 ): Promise<{ isAdded: boolean; isTrusted: boolean }> {
-  const team = addresses.builtIn && (await readTeam(rpc, addresses))
+  const team = addresses.builtIn && (await readTeam(rpc, addresses, [], name))
   const claim = team && claimsTo(team.claims(), name).find(one => one.owner === owner)
   if (!team || !claim) return { isAdded: false, isTrusted: false }
   return { isAdded: claim.isAdded === true, isTrusted: needsNoToken(team, claim) }

@@ -19,9 +19,9 @@ import { RemoteZone, type ZoneOptions } from './remote-zone.ts'
 type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
 type Claim = ClaimedDomain['claim']
 
-/** Returns the team of an owner, or an empty one. Faults of the chain. */
-export async function teamOf({ rpc, addresses }: Chain, owner: string): Promise<Team> {
-  return (await readTeam(rpc, addresses, [owner])) ?? new Team()
+/** Returns the team of an owner, or an empty one. `domain` is that of `readTeam`. Faults of the chain. */
+export async function teamOf({ rpc, addresses }: Chain, owner: string, domain?: string): Promise<Team> {
+  return (await readTeam(rpc, addresses, [owner], domain)) ?? new Team()
 }
 
 /** Faults: those of `RemoteZone.open`. */
@@ -37,7 +37,7 @@ export function openZone(
 
 /** Faults of the chain. */
 export async function readOwners(chain: Chain, claim: Pick<Claim, 'name' | 'owner'>): Promise<IsOwner> {
-  const team = await teamOf(chain, claim.owner)
+  const team = await teamOf(chain, claim.owner, claim.name)
   const held = team.claims().find(({ name, owner }) => name === claim.name && owner === claim.owner)
   return account => hasEverHeld(team, account, held ?? claim)
 }
@@ -45,7 +45,7 @@ export async function readOwners(chain: Chain, claim: Pick<Claim, 'name' | 'owne
 /** Faults unless the wallet may change the domain: access/denied in a team, and else input/invalid. */
 export async function authorOf(chain: Chain, wallet: Wallet, domain: ClaimedDomain): Promise<Author> {
   const { claim } = domain
-  const team = await teamOf(chain, claim.owner)
+  const team = await teamOf(chain, claim.owner, claim.name)
   const refusal = domainRefusal(team, wallet.address, domain, Date.now())
   if (refusal === undefined) return { by: 'owner', sign: text => wallet.sign(text) }
   if (team.rosterOf(claim.owner) === undefined && wallet.address !== holderOf(claim))

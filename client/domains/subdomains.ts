@@ -9,21 +9,21 @@ import type { DomainSession } from './domain-session.ts'
 
 /** Returns those directly below the domain, sorted. Faults: chain/*. */
 export async function subdomainsOf(session: DomainSession): Promise<string[]> {
-  return directlyBelow(session.domain, await claimsBeside(session))
+  return directlyBelow(session.domain, await claimsBeside(session, session.domain))
 }
 
-/** Returns all claims of the domain's team or owner. Faults: chain/*. */
-export async function claimsBeside({
-  chain,
-  owner,
-}: Pick<DomainSession, 'chain' | 'owner'>): Promise<readonly ClaimEntry[]> {
+/** Returns all claims of the domain's team or owner, or at least those above and below `domain`. Faults: chain/*. */
+export async function claimsBeside(
+  { chain, owner }: Pick<DomainSession, 'chain' | 'owner'>,
+  domain?: string,
+): Promise<readonly ClaimEntry[]> {
   const { rpc, addresses } = await chain()
-  return (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(await chain(), owner))
+  return (await readTeam(rpc, addresses, [], domain))?.claims() ?? (await claimsBy(await chain(), owner))
 }
 
 /** Returns only those that the team of a private network has added, which edges always answer for. Faults: chain/*. */
 export async function addedSubdomainsOf({ rpc, addresses }: OpenChain, domain: string): Promise<string[]> {
-  const claims = (await readTeam(rpc, addresses))?.claims() ?? []
+  const claims = (await readTeam(rpc, addresses, [], domain))?.claims() ?? []
   return directlyBelow(
     domain,
     claims.filter(({ isAdded }) => isAdded),

@@ -7,8 +7,8 @@ import { readOpenTeams } from './read-open-teams.ts'
 import type { Rpc, RpcAnswer } from './rpc-endpoint.ts'
 
 /**
- * Parameters: a tag for the last block to read, the `hash` of an earlier answer, and a domain. The edge refuses if it
- * would leave out the claims to that domain.
+ * Parameters: a tag for the last block to read, the `hash` of an earlier answer, and a domain. The edge may then leave
+ * out unrelated sites and domains, and refuses if it would leave out the claims to that one.
  */
 export const teamMethod = 'inxt_teamEvents'
 
@@ -27,7 +27,13 @@ export function teamEventsIn(answer: RpcAnswer): TeamEvents {
   throw new Fault('chain/unreachable', `The built-in chain refused ${teamMethod}.`)
 }
 
-/** On an open network, reads the teams among `owners`, and returns undefined if none is named. Faults of the chain. */
+/** The whole team as each endpoint sent it last, so that further reads get only what is new. */
+const lastReads = new WeakMap<object, Pick<TeamEvents, 'hash' | 'events'> & { readonly team: Team }>()
+
+/**
+ * With `domain`, the result may lack what is unrelated to it. On an open network, reads the teams among `owners`, and
+ * returns undefined if none is named. Faults of the chain.
+ */
 export async function readTeam(
   rpc: Pick<Rpc, 'request' | 'call'>,
   { builtIn, contracts }: Addresses,
@@ -36,6 +42,14 @@ export async function readTeam(
 ): Promise<Team | undefined> {
   const contract = contracts.TeamRegistry?.address
   if (contract !== undefined && owners.length > 0) return readOpenTeams({ rpc, contract }, owners)
-  const found = builtIn && teamEventsIn(await rpc.request(teamMethod, ['latest', null, domain ?? null]))
-  return found && new Team(found.events, found.ownDomains)
+  if (builtIn === undefined) return undefined
+  const last = lastReads.get(rpc)
+  const found = teamEventsIn(await rpc.request(teamMethod, ['latest', last?.hash ?? null, domain ?? null]))
+  const earlier = found.from > 0 ? last : undefined
+  if (earlier !== undefined && found.events.length === 0) return earlier.team
+  const events = [...(earlier?.events ?? []), ...found.events]
+  const team = new Team(events, found.ownDomains)
+  const isWhole = earlier !== undefined || (domain === undefined && !team.isPartial)
+  if (isWhole) lastReads.set(rpc, { hash: found.hash, events, team })
+  return team
 }

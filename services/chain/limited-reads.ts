@@ -135,7 +135,7 @@ export class LimitedReads {
     const { request, noteSignersOf } = this.#parts
     const claim = view.team.claims().find(({ name }) => name === domain)
     if (claim !== undefined && !view.domains.has(claim.name)) throw outsideView(view, claim.name)
-    const team = teamEventsIn(await request(teamMethod, ['latest']))
+    const team = teamEventsIn(await request(teamMethod, ['latest', null, domain ?? null]))
     const events = eventsInView(team.events, view)
     return {
       result: {

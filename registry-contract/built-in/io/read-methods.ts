@@ -5,6 +5,7 @@ import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
 import { latestLogsMethod, subjectsMax } from '../../io/read-names.ts'
 import { teamMethod } from '../../io/read-team.ts'
+import { eventsAboutDomain } from '../../names/events-about-domain.ts'
 import { dataBytesMax, type Evm, gasMax, type Header, Nodes, Refusal } from '../evm.ts'
 import {
   logBytesMax,
@@ -119,8 +120,12 @@ export class ReadMethods {
       case 'eth_getLogs':
         return this.#logs(paramsOf(params, filter)[0])
       case teamMethod: {
-        const [at, known] = paramsOf(params, tag, v.nullish(hash))
-        return team.eventsAfter(known ?? undefined, at === 'pending' ? this.#database.height() : height)
+        const [at, known, domain] = paramsOf(params, tag, v.nullish(hash), v.nullish(v.string()))
+        const all = await team.eventsAfter(
+          known ?? undefined,
+          at === 'pending' ? this.#database.height() : height,
+        )
+        return domain && all.from === 0 ? { ...all, events: eventsAboutDomain(all.events, domain) } : all
       }
       case latestLogsMethod: {
         const [contract, subjects] = paramsOf(
