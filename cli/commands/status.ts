@@ -35,7 +35,7 @@ export async function status(options: StatusOptions): Promise<void> {
   await using stack = new AsyncDisposableStack()
   const opened = await openForChecks({ ...options, askPassphrase: promptFor(options) }, stack)
   const { network } = opened
-  const { checks, reports, delegation } = await checkNetwork(opened)
+  const { checks, reports, delegation } = await checkNetwork({ ...opened, isBrief: true })
   const verdict = verdictOf(checks)
   const chosen = chooseEdge(reports, options.edge)
   const isSplit = reports.some(({ status }) => status?.problems.some(({ kind }) => kind === 'split'))

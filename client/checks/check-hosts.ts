@@ -16,7 +16,7 @@ import { type CheckResult, notChecked } from './check-result.ts'
 import type { Target } from './choose-hosts.ts'
 import { doctorHint } from './edges.ts'
 import { findForgottenServers } from './forgotten-servers.ts'
-import { findFrontFault } from './front-fault.ts'
+import { findFrontFault, hasNoFront } from './front-fault.ts'
 import { asWarning, leavingUnknown, visitorsFail } from './verdict.ts'
 import { offlineResult, usesLocalAuthority, type Visit, visitAtAllPorts } from './visit-host.ts'
 import type { NameServerAddress, ZoneAnswers, ZonePath } from './zone-path.ts'
@@ -51,6 +51,7 @@ export class HostCheck {
   /** The CAA records that govern each zone with HTTPS. */
   readonly caa = new Map<string, CaaSet | undefined>()
   readonly #options: HostCheckOptions
+  readonly #withoutFront = new Map<NetworkEdge, Promise<boolean>>()
 
   constructor(options: HostCheckOptions) {
     this.#options = options
@@ -136,6 +137,8 @@ export class HostCheck {
         this.results.push(notChecked('certificate', `${namedDomain} was visited over HTTP`, localHint))
       const visit = await visitAtAllPorts(host, isPlain ? { ...front, httpsPort: 0 } : front)
       if (site === undefined || isPlain || !visit.page?.status) return visit
+      if (!this.#withoutFront.has(edge)) this.#withoutFront.set(edge, hasNoFront(edge, front, suffix))
+      if (await this.#withoutFront.get(edge)) return visit
       const fault = await findFrontFault(edge, front, site, suffix, host)
       return { ...visit, isStale: fault === 'stale' }
     })

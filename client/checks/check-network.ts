@@ -40,6 +40,8 @@ export interface NetworkCheckOptions {
   readonly host?: string | undefined
   /** Set by a caller that shows the health of origins, records and services itself. */
   readonly skipsTargets?: boolean
+  /** Checks only what the verdict needs: what the edges report, and one further site and domain. */
+  readonly isBrief?: boolean
 }
 
 export interface NetworkCheck {
@@ -85,6 +87,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     serving: delegable,
     roots: viewpoint.roots,
   }
+  const chosen = isFault(hosts) ? withOnly(site) : hosts
   const reader = new VisitorPath({
     suffix,
     edges,
@@ -97,10 +100,10 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     viewpoint,
     path,
     needsPage,
+    skipsSuffix: options.isBrief && chosen.sites.length > 0,
     namedDomain: domain,
     namedHost: options.host,
   })
-  const chosen = isFault(hosts) ? withOnly(site) : hosts
   const domains = chosen.domains.map(one => one.domain)
   const [{ checks, delegation }, targets] = await Promise.all([
     reader.check(chosen, parent),
@@ -124,6 +127,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     site,
   )
   const changes = withEndpoint(checkChanges(reports, isPrivate), frozen)
+  const checksTeam = isWhole && isPrivate && !options.isBrief
   const hint = 'Edges serve the names that they know. Changes wait until the chain answers.'
   const isCutOff = isFault(chain) && !(isPrivate && changes.state === 'failed')
   const advised = (one: CheckResult): CheckResult => {
@@ -140,8 +144,8 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
       ...checkListing(hosts, isPrivate || domain !== undefined, site),
       ...checks.map(advised),
       isCutOff ? changesFail('chain', chain.message, hint) : advised(changes),
-      ...(isWhole && isPrivate ? await withChain(chain, 'privacy', checkPrivacy) : notApplicable),
-      ...(isWhole && isPrivate
+      ...(checksTeam ? await withChain(chain, 'privacy', checkPrivacy) : notApplicable),
+      ...(checksTeam
         ? await withChain(chain, 'DNSSEC keys', one => checkKeyFolders(one, helper))
         : notApplicable),
     ],
@@ -195,14 +199,15 @@ async function reportsOf({ edges }: Network): Promise<readonly EdgeReport[]> {
 }
 
 async function chooseHosts(
-  { chain, site, domain, host }: NetworkCheckOptions,
+  { chain, site, domain, host, isBrief }: NetworkCheckOptions,
   reports: readonly EdgeReport[],
 ): Promise<ChosenHosts | Fault> {
   if (isFault(chain)) return chain
   const suspects = suspectsIn(reports, chain.addresses.suffix)
   try {
     if (domain !== undefined) return await hostsOfDomain(chain, domain, host)
-    return await (site === undefined ? sampleHosts(chain, suspects) : hostsOfSite(chain, site))
+    if (site !== undefined) return await hostsOfSite(chain, site)
+    return await sampleHosts(chain, suspects, isBrief ? 1 : undefined)
   } catch (error) {
     return asFault(error)
   }

@@ -87,14 +87,24 @@ export function suspectsIn(reports: readonly EdgeReport[], suffix: string): stri
   ])
 }
 
-/** The sites of an open network belong to other people, so none is chosen there. Faults of the chain. */
-export async function sampleHosts(chain: OpenChain, suspects: readonly string[]): Promise<ChosenHosts> {
+/**
+ * Chooses the suspects, and `size` further sites and domains. The sites of an open network belong to other people, so
+ * none is chosen there. Faults of the chain.
+ */
+export async function sampleHosts(
+  chain: OpenChain,
+  suspects: readonly string[],
+  size = sitesMax,
+): Promise<ChosenHosts> {
   const team = await readTeam(chain.rpc, chain.addresses)
   if (team === undefined) return noHosts
   const isSuspect = (host: string): boolean => suspects.includes(host)
-  const labels = sample(team.labels(), 2 * sitesMax, label => isSuspect(`${label}.${chain.addresses.suffix}`))
+  const isSuspectSite = (label: string): boolean => isSuspect(`${label}.${chain.addresses.suffix}`)
+  const siteCount = Math.min(sitesMax, size + team.labels().filter(isSuspectSite).length)
+  const labels = sample(team.labels(), 2 * siteCount, isSuspectSite)
   const claims = Map.groupBy(team.readableClaims(), ({ name }) => name)
-  const names = sample([...claims.keys()], domainsMax, isSuspect)
+  const all = [...claims.keys()]
+  const names = sample(all, Math.min(domainsMax, size + all.filter(isSuspect).length), isSuspect)
   const chooseIn = async (domain: string, i: number): Promise<ChosenDomain> => {
     const claimed = claims.get(domain)!.map(claim => ({ claim, label: team.labelOf(claim.site) }))
     return { domain, claims: await inBatches(claimed, one => claimWithTargets(chain, one, i < zonesMax)) }
@@ -103,7 +113,7 @@ export async function sampleHosts(chain: OpenChain, suspects: readonly string[])
     publishedAmong(chain, labels),
     Promise.all(names.map(chooseIn)),
   ])
-  const sites = labels.filter(label => published.includes(label)).slice(0, sitesMax)
+  const sites = labels.filter(label => published.includes(label)).slice(0, siteCount)
   return { sites, domains, domainCount: claims.size }
 }
 

@@ -33,6 +33,7 @@ export interface VisitorPathOptions extends HostCheckOptions {
     | ((parent: SuffixParent, registered: readonly RegisteredEdge[]) => Promise<DelegationCheck>)
     | undefined
   readonly viewpoint: Viewpoint
+  readonly skipsSuffix?: boolean | undefined
   /** The host below `namedDomain` that the user asked about. */
   readonly namedHost?: string | undefined
 }
@@ -124,9 +125,10 @@ export class VisitorPath {
   }
 
   async #checkSuffix(sites: readonly string[], parent: SuffixParent | undefined): Promise<void> {
-    const { suffix, path, edges, needsPage, namedDomain } = this.#options
+    const { suffix, path, edges, needsPage, namedDomain, skipsSuffix } = this.#options
     const targets: Target[] = sites.map(site => ({ host: `${site}.${suffix}`, site }))
-    if (!needsPage && namedDomain === undefined && suffix.includes('.')) targets.push({ host: suffix })
+    if (!needsPage && namedDomain === undefined && !skipsSuffix && suffix.includes('.'))
+      targets.push({ host: suffix })
     const [servers, registered] = await Promise.all([
       parent?.kind === 'delegated' ? path.serversOf(parent, edges) : this.#edgesAsServers(),
       parent && this.#registeredEdges(),
