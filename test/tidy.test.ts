@@ -62,6 +62,7 @@ const mayImport: Record<string, readonly string[]> = {
     'registry-contract',
     'resolver',
     'services/discovery',
+    'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
     'services/hosting',
     'services/ipfs/io/agreed-version.ts',

@@ -9,6 +9,7 @@ import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isRecent } from '../../registry-contract/names/team.ts'
+import { withEdgeList } from '../edges/registry-from-edges.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { AddDomainsRequest, AddedDomain, DomainSource } from './add-request.ts'
 import { Addition, countRecords, depthOf, fail, type Job, type Outcome } from './add-zones.ts'
@@ -39,7 +40,7 @@ export async function addDomains(request: AddDomainsRequest): Promise<AddedDomai
   const domains = [...jobs.map(({ outcome }) => outcome), ...unread]
   if (domains.every(({ status }) => status === 'failed')) return { domains, site: undefined }
   await using chain = await openChainOf(request, request.network.edges)
-  const site = await new Addition(chain, request, jobs).run()
+  const site = await new Addition(await withEdgeList(chain), request, jobs).run()
   return { domains, site }
 }
 

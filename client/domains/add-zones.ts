@@ -4,7 +4,6 @@
 //   2. It is recorded on the chain (add-claims.ts). A claim ends here, because it implies its SITE records.
 //   3. It gets its records (import-domain.ts). An import is this step alone.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { retry } from '../../base/io/poll.ts'
 import { typedLine } from '../../base/io/shell.ts'
@@ -34,7 +33,7 @@ import { requireAcceptedKeys } from './known-keys.ts'
 import { parentForSigning } from './moving-parent.ts'
 import {
   domainErrorOf,
-  domainsAtOnce,
+  mapDomains,
   type OwnDomain,
   ownDomains,
   parentAmong,
@@ -86,10 +85,10 @@ export class Addition {
     const adder = await ClaimAdder.open(this.#chain, this.#request)
     const hasNew = this.#pending().some(({ domain }) => !this.#own.has(domain))
     const site = hasNew ? await adder.requireSupport(this.#request.site) : undefined
-    await this.#forEach(job => this.#plan(job, adder, site))
+    await this.#forEach('check the domains', job => this.#plan(job, adder, site))
     if (!this.#request.dryRun) await this.#addClaims(adder)
     try {
-      await this.#forEach(job => this.#import(job))
+      await this.#forEach('import the records', job => this.#import(job))
     } finally {
       await this.#takeBack(adder)
     }
@@ -126,11 +125,12 @@ export class Addition {
   }
 
   /** Finishes the parents before it begins their subdomains. */
-  async #forEach(action: (job: Job) => Promise<void>): Promise<void> {
+  async #forEach(title: string, action: (job: Job) => Promise<void>): Promise<void> {
     // The sites for origins need transactions, which a wallet sends one by one.
-    const atOnce = this.#request.proxied?.startsWith('origin') ? 1 : domainsAtOnce
+    const atOnce = this.#request.proxied?.startsWith('origin') ? 1 : undefined
+    const attempt = (job: Job) => action(job).catch(error => fail(job.outcome, error))
     for (const level of Map.groupBy(this.#pending(), depthOf).values())
-      await mapConcurrently(level, atOnce, job => action(job).catch(error => fail(job.outcome, error)))
+      await mapDomains(level, title, this.#request, attempt, atOnce)
   }
 
   async #plan(job: Job, adder: ClaimAdder, name: string | undefined): Promise<void> {

@@ -1,10 +1,10 @@
 // Reads the records of all domains of an account or its team, as read-records.ts reads those of one.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
+import { withEdgeList } from '../edges/registry-from-edges.ts'
 import { type SignedRequest, signerAddress } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { DomainSession } from './domain-session.ts'
-import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
+import { type DomainError, domainErrorOf, mapDomains, ownDomains, sessionOn } from './own-domains.ts'
 import { type RecordList, recordListOf, type ZoneExport, zoneExportOf } from './read-records.ts'
 
 export interface UnreadDomain {
@@ -28,7 +28,7 @@ export interface AllExports {
 
 /** Lists the records of every domain that the signer may see. Faults: wallet/*, chain/*. */
 export async function listAllRecords(request: SignedRequest): Promise<AllRecords> {
-  const { results, failed } = await readEach(request, recordListOf)
+  const { results, failed } = await readEach({ ...request, onProgress: () => {} }, recordListOf)
   return { domains: results, failed }
 }
 
@@ -46,10 +46,11 @@ export async function exportAllRecords(request: SignedRequest): Promise<AllExpor
 }
 
 async function readEach<Result>(request: SignedRequest, read: (session: DomainSession) => Promise<Result>) {
-  await using chain = await openChainOf(request, request.network.edges)
+  await using opened = await openChainOf(request, request.network.edges)
+  const chain = await withEdgeList(opened)
   const own = await ownDomains(chain, (await signerAddress(request, chain)).toLowerCase())
   const visible = own.filter(({ maySee }) => maySee)
-  const outcomes = await mapConcurrently(visible, domainsAtOnce, async claimed => {
+  const outcomes = await mapDomains(visible, 'read the zones', request, async claimed => {
     try {
       return { result: await read(await sessionOn(chain, request, claimed)) }
     } catch (error) {

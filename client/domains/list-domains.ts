@@ -1,20 +1,23 @@
 // The DNS keys and the changes of many domains at once, for the lists of a team.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { type DnsChange, domainApi } from '../../services/domains/api/domains.ts'
+import { dnsChangesOf } from '../../services/domains/domain-history.ts'
 import { labelOf } from '../edges/account-lists.ts'
 import { edgesInRegistry, listClaims } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type DnsChange, dnsChangesOf } from './domain-history.ts'
+import { graceMs, timeoutMs, withGrace } from './ask-with-grace.ts'
 import { adoptKey, type DnsKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from './domain-keys.ts'
 import { heldClaim } from './held-claim.ts'
 import { authorOf, openZone, teamOf, unclaimed } from './open-zone.ts'
+import { domainsAtOnce } from './own-domains.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
-
-/** Edges limit the rate of reads. */
-const together = 4
 
 /** No edge answered for the domains in `unread`. Faults of the chain. */
 export async function listDnsKeys(
@@ -40,6 +43,21 @@ export async function listDnsChanges(
     dnsChangesOf(log, claim, countMax),
   )
   return { changes: found.sort((a, b) => b.at - a.at), unread }
+}
+
+/** Returns the newest changes of a private network's domains, or undefined if no edge lists them. Faults as above. */
+export async function newestDnsChanges(chain: OpenChain, limit: number) {
+  const lists: (readonly DnsChange[])[] = []
+  // A new change may not have reached all edges yet.
+  await withGrace(
+    await edgesInRegistry(chain),
+    signal => delay(graceMs, signal),
+    async (edge, signal) => {
+      lists.push((await callEdge(edge, domainApi.history, { query: { limit }, timeoutMs, signal })).changes)
+    },
+  )
+  const distinct = new Map(lists.flat().map(change => [`${change.domain} ${change.id}`, change]))
+  return lists[0] && { changes: [...distinct.values()].sort((a, b) => b.at - a.at), unread: [] }
 }
 
 /** Zone transfers with `servers` used the key. Faults: input/invalid, access/denied, and those of `RemoteZone`. */
@@ -91,15 +109,10 @@ export async function fromLogs<T>(
   read: (log: ChangeLog, claim: ClaimEntry) => Promise<T[]>,
 ): Promise<{ found: T[]; unread: string[] }> {
   const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
-  const found: T[] = []
-  const unread: string[] = []
-  for (const waiting = [...claims]; waiting.length > 0; ) {
-    const some = waiting.splice(0, together)
-    const zones = await Promise.all(some.map(claim => openZone(chain, claim, edges).catch(withoutFault)))
-    for (const [i, claim] of some.entries()) {
-      if (zones[i] === undefined) unread.push(claim.name)
-      else found.push(...(await read(zones[i].log, claim)))
-    }
-  }
-  return { found, unread }
+  const lists = await mapConcurrently(claims, domainsAtOnce, async claim => {
+    const zone = await openZone(chain, claim, edges, { savesBytes: true }).catch(withoutFault)
+    return zone && read(zone.log, claim)
+  })
+  const unread = claims.flatMap(({ name }, i) => (lists[i] ? [] : name))
+  return { found: lists.flatMap(list => list ?? []), unread }
 }

@@ -1,5 +1,6 @@
 // The domains of an account and its teams, for operations on many of them. All share one connection and one wallet.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { type FaultCode, isFault } from '../../base/fault.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
@@ -7,6 +8,7 @@ import { may } from '../../registry-contract/names/rights.ts'
 import { holderOf, Team } from '../../registry-contract/names/team.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { claimsBy, labelOf } from '../edges/account-lists.ts'
+import { createSteps } from '../operations/progress.ts'
 import { teamsOf } from '../team/open-teams.ts'
 import { requireTrust } from '../trust/require-trust.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -35,6 +37,21 @@ export interface DomainError {
 export const domainsAtOnce = 4
 /** Edges see a claim with the next block. */
 const claimMs = 30_000
+
+/** Shows its progress if some domains have to wait for their turn. */
+export function mapDomains<Item, Result>(
+  items: readonly Item[],
+  title: string,
+  { onProgress }: Pick<DomainRequest, 'onProgress'>,
+  action: (item: Item) => Promise<Result>,
+  atOnce = domainsAtOnce,
+): Promise<Result[]> {
+  return createSteps(items.length > domainsAtOnce ? onProgress : undefined).bar(
+    title,
+    items.length,
+    advance => mapConcurrently(items, atOnce, item => action(item).finally(() => advance(1))),
+  )
+}
 
 /** Returns one claim for each domain, sorted by name. A team's list includes those without a right. Faults: chain/*. */
 export async function ownDomains(chain: OpenChain, account: string): Promise<OwnDomain[]> {
@@ -95,7 +112,7 @@ export async function sessionOn(
     domain: claimed.claim.name,
     owner: claimed.claim.owner,
     network,
-    zone: await openZone(chain, claimed.claim, network.edges, { claimMs, copies }),
+    zone: await openZone(chain, claimed.claim, network.edges, { claimMs, copies, savesBytes: true }),
     key: undefined,
     chain: async () => chain,
     wallet: () => chain.usedWallet(),

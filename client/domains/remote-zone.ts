@@ -59,6 +59,8 @@ export interface ZoneOptions {
   /** Limits `log` to what one change needs. */
   readonly part?: ZonePart | undefined
   readonly onProgress?: OnProgress | undefined
+  /** Lets one edge answer first, so that the others send only what it lacks. */
+  readonly savesBytes?: boolean
 }
 
 /** What an edge says about itself with the changes of a domain. */
@@ -78,6 +80,8 @@ const readFromMax = 8
 const sentToMax = 32
 /** An edge that stalls in the middle of a large log delays the others by this time. */
 const headStartMs = 3000
+/** With `savesBytes`, a silent edge delays the others by this time. */
+const firstAnswerMs = 400
 /** After this time, a slow edge counts as silent if another one has answered. */
 const downloadMsMax = 120_000
 const claimPauseMs = 500
@@ -191,9 +195,13 @@ export class RemoteZone {
       // An edge that has missed a large import answers long before the others.
       await within(realClock, downloadMsMax, this.#whenNothingIsLacking(downloads, signal))
     }
+    let first: Promise<unknown> | undefined
     await withGrace(this.#edges.slice(0, readFromMax), grace, async (edge, signal) => {
+      if (first && this.#options.savesBytes) await within(realClock, firstAnswerMs, first)
       try {
-        const found = await this.#readFrom(edge, signal, readOwners, downloads)
+        const reading = this.#readFrom(edge, signal, readOwners, downloads)
+        first ??= Promise.allSettled([reading])
+        const found = await reading
         held.set(edge, found.ids)
         answers.set(edge, found)
       } catch (error) {

@@ -7,7 +7,9 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { ownEdgeEndpoint } from '../../base/io/own-edge.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-export type EdgeSource = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
+export type EdgeSource = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'> & {
+  readonly registered?: readonly RegisteredEdge[]
+}
 type Known = Pick<EdgeSource, 'addresses' | 'edges'>
 /** Resolves to undefined if the edge's answer is of no use. */
 type Ask<T> = (edge: EdgeEndpoint, call: { signal: AbortSignal; timeoutMs: number }) => Promise<T | undefined>

@@ -38,7 +38,9 @@ const kept = new WeakMap<object, { key: string; until: number; edges: readonly R
 export async function listEdges(source: EdgeSource, listsMin = 1): Promise<readonly RegisteredEdge[]> {
   const { rpc, addresses } = source
   if (!listsFromEdges(source))
-    return await edgesOn(rpc, addresses).catch(error => unconfirmedEdges(source, error))
+    return (
+      source.registered ?? (await edgesOn(rpc, addresses).catch(error => unconfirmedEdges(source, error)))
+    )
   const sequence = await readEdgeCounter(rpc, addresses, 'sequence')
   // The first edge of a new network has nobody to ask.
   if (sequence === 0) return []
@@ -53,6 +55,11 @@ export async function listEdges(source: EdgeSource, listsMin = 1): Promise<reado
   if (edges.length === 0) return await edgesOn(rpc, addresses)
   kept.set(addresses, { key, until: Date.now() + keptMs, edges })
   return edges
+}
+
+/** For work on many domains: reads the edges once, where `listEdges` would read them for each. Faults of the chain. */
+export async function withEdgeList(chain: OpenChain): Promise<OpenChain & EdgeSource> {
+  return listsFromEdges(chain) ? chain : { ...chain, registered: await provenEdges(chain) }
 }
 
 async function confirmEdges({ rpc, addresses }: EdgeSource, lists: readonly (readonly RegisteredEdge[])[]) {
@@ -101,8 +108,9 @@ export async function withoutAbandoned(edges: readonly RegisteredEdge[]): Promis
 }
 
 /** As `listEdges`, but never an unconfirmed list, not even while the chain of a private network is silent. */
-export function provenEdges(source: EdgeSource, listsMin = 1): Promise<readonly RegisteredEdge[]> {
-  return listsFromEdges(source) ? listEdges(source, listsMin) : edgesOn(source.rpc, source.addresses)
+export async function provenEdges(source: EdgeSource, listsMin = 1): Promise<readonly RegisteredEdge[]> {
+  if (listsFromEdges(source)) return await listEdges(source, listsMin)
+  return source.registered ?? (await edgesOn(source.rpc, source.addresses))
 }
 
 /** Valid claims to a domain, with the names of their sites. Faults of the chain. */

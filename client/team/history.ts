@@ -12,7 +12,7 @@ import type { Roster, RosterEvent } from '../../registry-contract/names/roster.t
 import { activityRoot, allSites, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { signedGrant } from '../access/signed-grant.ts'
-import { listDnsChanges } from '../domains/list-domains.ts'
+import { listDnsChanges, newestDnsChanges } from '../domains/list-domains.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
 import { reportIncomplete } from '../edges/incomplete-list.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
@@ -174,7 +174,9 @@ async function recordChanges(
   const { accounts = [], domains } = subjects ?? {}
   const isWhole = (domain: string): boolean => domains?.includes(domain) ?? true
   const claims = team.readableClaims().filter(({ name }) => isWhole(name) || accounts.length > 0)
-  const { changes, unread } = await listDnsChanges(chain, claims, accounts.length > 0 ? undefined : limit)
+  const { changes, unread } =
+    (subjects === undefined && !team.isPartial && (await newestDnsChanges(chain, limit))) ||
+    (await listDnsChanges(chain, claims, accounts.length > 0 ? undefined : limit))
   const wanted = changes.filter(({ domain, by }) => isWhole(domain) || accounts.includes(by))
   return {
     changes: wanted.slice(0, limit).map(({ at, by, keyName, domain, note, difference }) => ({

@@ -32,6 +32,7 @@ import { withAddresses } from './claimed-domains.ts'
 import { type CheckZoneFile, domainRoutes, type PartnerServers } from './domain-routes.ts'
 import { domainStateRoutes } from './domain-states.ts'
 import type { Domains } from './domains.ts'
+import { historyRoute } from './history-route.ts'
 import { InitialSync } from './initial-sync.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { LogExchange } from './log-exchange.ts'
@@ -143,6 +144,7 @@ export class DomainZones implements Service {
         partnerServers: options.partnerServers,
       }),
       ...domainStateRoutes(domains.stateOf, options.keys),
+      ...(host.isPrivateNetwork && historyRoute(host, logs)),
       ...admittedListsRoute(host, domains, options.published, options.trusted),
       ...unsharedZonesRoute(host, exchange),
       ...this.protocols.routes(),

@@ -13,7 +13,7 @@ const paths = (text: string): string[] => text.trim().split(/\s+/)
 export const keyedPaths = paths(`
   /inxt/domain-states /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values
   /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes
-  /inxt/domains/<domain>/excerpt /inxt/domains/<domain>/proof
+  /inxt/domains/<domain>/excerpt /inxt/domains/<domain>/proof /inxt/domain-history
   /inxt/domains/<domain>/health /inxt/domains/<domain>/prepare /inxt/copies/zones /inxt/accounts/<account>/teams`)
 
 /** Paths with the purpose of their grant. */

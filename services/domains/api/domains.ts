@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { hasOutdatedPartner } from '../../../base/api/edge.ts'
-import { defineRoutes, type ResponseOf } from '../../../base/api/route.ts'
+import { defineRoutes, numberParameter, type ResponseOf } from '../../../base/api/route.ts'
 import { about, hex, type Infer, wholeNumber } from '../../../base/schema.ts'
 import {
   changeBytesMax,
@@ -29,6 +29,21 @@ const preparedHost = v.object({
 })
 
 export type PreparedHost = Infer<typeof preparedHost>
+
+/** Limit on the signed changes that one response describes. */
+export const historyBytesMax = changeBytesMax
+
+const dnsChange = v.object({
+  domain: v.string(),
+  id: v.string(),
+  at: about(v.number(), "Time by the author's clock, in ms since the epoch."),
+  by: about(v.string(), 'Account of a member or an API token, or the creator of the DNS key `keyName`.'),
+  keyName: v.optional(v.string()),
+  note: v.string(),
+  difference: v.array(v.string()),
+})
+
+export type DnsChange = Infer<typeof dnsChange>
 
 const withKey = { caller: 'anybody', needsKey: true, rate: { perS: 20, burst: 100 } } as const
 
@@ -118,6 +133,15 @@ export const domainApi = defineRoutes({
       ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.'),
       hasOutdatedPartner,
     }),
+  },
+  history: {
+    method: 'GET',
+    path: '/inxt/domain-history',
+    summary: 'Describes the newest changes of records in all domains of a private network.',
+    ...withKey,
+    responseBytesMax: 4 * historyBytesMax,
+    query: v.object({ limit: numberParameter(1, 1000) }),
+    response: v.object({ changes: v.array(dnsChange) }),
   },
   prepare: {
     method: 'POST',
