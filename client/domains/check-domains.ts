@@ -1,11 +1,11 @@
 // Checks all domains of an account or its team, as check-domain.ts checks one.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
+import { withEdgeList } from '../edges/registry-from-edges.ts'
 import { type SignedRequest, signerAddress } from '../operations/signed-request.ts'
 import { reportsOnPartners } from '../partners/partner-notes.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { checkSession, type DomainCheck } from './check-domain.ts'
-import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
+import { type DomainError, domainErrorOf, mapDomains, ownDomains, sessionOn } from './own-domains.ts'
 
 /** Has an error if the domain could not be checked. */
 export type CheckedDomain =
@@ -19,7 +19,8 @@ export type CheckedDomain =
 export async function checkDomains(
   request: SignedRequest & { readonly from?: string | undefined },
 ): Promise<CheckedDomain[]> {
-  await using chain = await openChainOf(request, request.network.edges)
+  await using opened = await openChainOf(request, request.network.edges)
+  const chain = await withEdgeList(opened)
   const own = await ownDomains(chain, (await signerAddress(request, chain)).toLowerCase())
   const reports = await reportsOnPartners(chain, request.network)
   const check = async (claimed: (typeof own)[number]): Promise<CheckedDomain> => {
@@ -34,5 +35,5 @@ export async function checkDomains(
     }
   }
   const allowed = own.filter(({ mayChange }) => mayChange)
-  return await mapConcurrently(allowed, domainsAtOnce, check)
+  return await mapDomains(allowed, 'check the domains', request, check)
 }

@@ -43,7 +43,7 @@ const dnsChange = v.object({
   difference: v.array(v.string()),
 })
 
-export type DnsChange = Infer<typeof dnsChange>
+export interface DnsChange extends Infer<typeof dnsChange> {}
 
 const withKey = { caller: 'anybody', needsKey: true, rate: { perS: 20, burst: 100 } } as const
 
