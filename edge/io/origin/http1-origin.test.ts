@@ -228,6 +228,46 @@ test('closing can let requests finish', async t => {
   assert.deepEqual([await running, await read()], ['ok', 'down'])
 })
 
+test('TLS: a burst to a near origin reuses its first connections', async t => {
+  t.mock.method(performance, 'now', () => 0)
+  const { chain, key } = createTestCertificate('a.example')
+  const { sockets, read } = await open(t, socket => socket.write(ok), { ca: chain, key })
+  const bodies = await Promise.all(
+    Array.from({ length: 60 }, () => read({ fields: [['Host', 'a.example']] })),
+  )
+  assert.deepEqual(bodies, Array(60).fill('ok'))
+  assert.ok(sockets.length <= 30, `${sockets.length} connections`)
+})
+
+test('TLS: no request of a burst waits for the response to another', async t => {
+  t.mock.method(performance, 'now', () => 0)
+  const { chain, key } = createTestCertificate('a.example')
+  const waiting: Socket[] = []
+  const answer = (socket: Socket): void => {
+    if (waiting.push(socket) === 20) for (const one of waiting) one.write(ok)
+  }
+  const { read } = await open(t, answer, { ca: chain, key })
+  const bodies = await Promise.all(
+    Array.from({ length: 20 }, () => read({ fields: [['Host', 'a.example']] })),
+  )
+  assert.deepEqual(bodies, Array(20).fill('ok'))
+})
+
+test('TLS: in a busy thread, the rest of a burst connects at once', async t => {
+  let now = 0
+  t.mock.method(performance, 'now', () => now)
+  const connect = t.mock.fn(async () => duplexPair()[0])
+  const { chain, key } = createTestCertificate('a.example')
+  const { request } = await open(t, () => {}, { ca: chain, key, connect })
+  const counts: number[] = []
+  for (let i = 0; i < 20; i++) void request()
+  for (now of [0, 0, 100]) {
+    await new Promise(resolve => setImmediate(resolve))
+    counts.push(connect.mock.callCount())
+  }
+  assert.deepEqual(counts, [1, 2, 20])
+})
+
 test('TLS: a connection serves one name, and a large body arrives whole after a pause', async t => {
   const { chain, key } = createTestCertificate('a.example')
   const large = Array.from({ length: 400_000 }, (_, i) => i).join()

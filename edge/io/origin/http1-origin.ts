@@ -7,6 +7,9 @@
 // The origin may still close a connection while a request is on its way. A request that cannot be repeated therefore
 // takes only a connection that is far from the end of its idle time (idle-timeout.ts), or else a new one.
 //
+// A TLS handshake costs both sides more CPU time than a request. So only one begins in a turn of the event loop, and a
+// burst to a near origin mostly reuses the first connections. An idle loop turns at once, so nothing waits for long.
+//
 // Some servers, such as Python's HTTPServer, have a worker for each connection, so idle connections block other
 // clients. Once an origin has had no free worker (accept-check.ts), all edges give their connections back quickly.
 
@@ -23,6 +26,8 @@ import { OriginExchange, type Timeouts } from './origin-exchange.ts'
 const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
 /** Limits for a connection to a full origin. A busy site would run out of ports if it reused none. */
 const whileFull = { idleMs: 20, ageMs: 500 }
+/** In a busy thread, all waiting requests get a connection after this time. */
+const postponedMsMax = 100
 
 /** Idle connections in all pools of a thread. Above the limit, the largest pool loses its oldest. */
 export const unusedMax = 1024
@@ -39,6 +44,8 @@ export class Http1Origin implements Pool {
   /** Most recently used last. */
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
+  /** When `#unsent` was last empty. */
+  #unsentSince = 0
   readonly #id: string
   /** The id in the reports of other edges. */
   readonly #siteId: string
@@ -75,6 +82,7 @@ export class Http1Origin implements Pool {
       return Promise.resolve({ failure: 'malformed', what: 'the request for it is not valid HTTP' })
     const exchange = new OriginExchange(request, head, cancellation, this.#timeouts)
     if (this.#unsent.push(exchange) === 1) {
+      this.#unsentSince = performance.now()
       const checking = this.#connector.addresses.check()
       if (checking === undefined) setImmediate(this.#sendAll)
       else void checking.then(() => setImmediate(this.#sendAll))
@@ -136,13 +144,22 @@ export class Http1Origin implements Pool {
   }
 
   readonly #sendAll = (): void => {
-    const exchanges = this.#unsent
-    for (const exchange of exchanges) if (!exchange.isOver) this.#send(exchange)
-    this.#unsent = []
+    const isPaced = this.#connector.isSecure && performance.now() - this.#unsentSince < postponedMsMax
+    const postponed: OriginExchange[] = []
+    let hasConnected = false
+    for (const exchange of this.#unsent) {
+      if (exchange.isOver) continue
+      if (isPaced && hasConnected && this.#unused.length === 0) {
+        exchange.waitFor()
+        postponed.push(exchange)
+      } else if (this.#send(exchange) === 'new') hasConnected = true
+    }
+    this.#unsent = postponed
+    if (postponed.length > 0) setImmediate(this.#sendAll)
     this.#reportClosed()
   }
 
-  #send(exchange: OriginExchange): void {
+  #send(exchange: OriginExchange): 'new' | 'reused' {
     const name = this.#connector.serverName(exchange.head.host)
     const unused = exchange.isProbe ? undefined : this.#take(name, exchange)
     if (unused !== undefined) unused.send(exchange)
@@ -150,6 +167,7 @@ export class Http1Origin implements Pool {
       pools.add(this)
       this.#all.add(new OriginConnection(this, this.#connector, name, exchange))
     }
+    return unused === undefined ? 'new' : 'reused'
   }
 
   #take(name: string, exchange: OriginExchange): OriginConnection | undefined {

@@ -46,8 +46,8 @@ export class Connector {
   readonly addresses: OriginAddresses
   /** Whether the URL alone says which server is reached. */
   readonly isDirect: boolean
+  readonly isSecure: boolean
   readonly #options: ConnectorOptions
-  readonly #isSecure: boolean
   readonly #hostname: string
   #credentials: Credentials | undefined
 
@@ -55,14 +55,14 @@ export class Connector {
     this.url = new URL(url)
     this.#options = options
     this.isDirect = options.connect === undefined && options.socketPath === undefined
-    this.#isSecure = this.url.protocol === 'https:'
+    this.isSecure = this.url.protocol === 'https:'
     this.#hostname = literalOf(this.url.hostname) ?? this.url.hostname
     this.addresses = new OriginAddresses(this.#hostname, options.guard)
   }
 
   /** The name that TLS sends for a request with this Host field, or ''. It is never an address (RFC 6066 §3). */
   serverName(host: string): string {
-    if (!this.#isSecure) return ''
+    if (!this.isSecure) return ''
     const name = this.#options.tlsName ?? host.replace(/:\d*$/, '')
     if (name !== '' && literalOf(name) === undefined) return name
     return isIP(this.#hostname) === 0 ? this.#hostname : ''
@@ -80,17 +80,17 @@ export class Connector {
     if (connect !== undefined) {
       const plain = await connect()
       onConnected?.()
-      const stream = this.#isSecure ? await this.#secure(plain, protocol, name) : plain
+      const stream = this.isSecure ? await this.#secure(plain, protocol, name) : plain
       return { socket: received === undefined ? stream : stream.on('data', received), isCurrent: always }
     }
     const addresses = socketPath === undefined ? await this.addresses.toTry() : [this.#hostname]
     if (signal?.aborted) throw new Error('the connection is no longer needed')
     const to = {
-      port: Number(this.url.port) || (this.#isSecure ? 443 : 80),
+      port: Number(this.url.port) || (this.isSecure ? 443 : 80),
       ...(socketPath !== undefined && { path: socketPath }),
       ...(received && { onread: readInto(received) }),
     }
-    const credentials = this.#isSecure ? this.#currentCredentials() : undefined
+    const credentials = this.isSecure ? this.#currentCredentials() : undefined
     const dial = (host: string): Socket =>
       credentials ? connectWith(credentials, { ...to, host }, protocol, name) : connectPlain({ ...to, host })
     const attempts = new AbortController()
@@ -102,7 +102,7 @@ export class Connector {
       if (address !== addresses[0]) this.addresses.prefer(address)
       socket.setNoDelay(true).setKeepAlive(true, probeAfterMs)
       onConnected?.()
-      if (this.#isSecure) await this.#handshake(socket, name, attempts.signal)
+      if (this.isSecure) await this.#handshake(socket, name, attempts.signal)
       return { socket, isCurrent: socketPath === undefined ? () => this.addresses.has(address) : always }
     } finally {
       clearTimeout(timer)

@@ -100,8 +100,8 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     return this.#request.isProbe === true
   }
 
-  /** The line is still being opened. It is closed if the exchange ends first. */
-  waitFor(line: Line): void {
+  /** The line is still being opened, and is closed if the exchange ends first. Without one, none is chosen yet. */
+  waitFor(line?: Line): void {
     this.#connectingSince ??= performance.now()
     this.#line = line
   }
