@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { describe, mock, test } from 'node:test'
 import { MemoryBlockstore } from 'blockstore-core'
 import fc from 'fast-check'
 import { exporter } from 'ipfs-unixfs-exporter'
@@ -9,16 +9,23 @@ import { balanced } from 'ipfs-unixfs-importer/layout'
 import type { CID } from 'multiformats/cid'
 import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
-import type { StoredFile } from '../../base/file-part.ts'
 import { type Block, blockOf } from './block.ts'
 import { cidOf, dagPbCodec, formatCid, parseCid, rawCodec, supportedCid } from './cid.ts'
 import { encodeNode, type Link } from './decode-node.ts'
-import { readFile, readParts } from './read-file.ts'
+import { type LeafFiles, readFile, readParts } from './read-file.ts'
 import { buildFixture, collect, getFrom, noise } from './testing-dags.ts'
 
 const none = new Uint8Array(0)
 const read = (get: (cid: CID) => Promise<Uint8Array>, cid: CID, start?: number, end?: number) =>
   collect(readFile({ get, cid, ...(start !== undefined && { start }), ...(end !== undefined && { end }) }))
+
+const filesOf = (blocks: ReadonlyMap<string, Block>): LeafFiles => ({
+  of(cid) {
+    const sizeBytes = blocks.get(formatCid(cid))!.bytes.length
+    return { path: formatCid(cid), version: { inode: 1, sizeBytes, changedAt: 1 } }
+  },
+  read: async ({ path, start, end }) => blocks.get(path)!.bytes.subarray(start, end),
+})
 
 describe('reading', () => {
   test('any range of a file with two levels of nodes', async () => {
@@ -38,15 +45,17 @@ describe('reading', () => {
   test('any range as files, of which the reader sends any part', async () => {
     const bytes = noise(7, 5000)
     const { root, blocks, get } = await buildFixture(bytes, 10) // 500 leaves
-    const fileOf = (cid: CID): StoredFile | undefined => {
-      const sizeBytes = blocks.get(formatCid(cid))!.bytes.length
-      return { path: formatCid(cid), version: { inode: 1, sizeBytes, changedAt: 1 } }
-    }
     const sent = fc.infiniteStream(fc.double({ min: 0, max: 1, noNaN: true }))
     await fc.assert(
       fc.asyncProperty(fc.nat(4999), fc.nat(3000), sent, async (start, length, shares) => {
         const received: Uint8Array[] = []
-        for await (const part of readParts({ get, fileOf, cid: root, start, end: start + length })) {
+        for await (const part of readParts({
+          get,
+          files: filesOf(blocks),
+          cid: root,
+          start,
+          end: start + length,
+        })) {
           if (part instanceof Uint8Array) received.push(part)
           else {
             const files = part.parts.map(({ path, start, end }) =>
@@ -60,6 +69,22 @@ describe('reading', () => {
       }),
       { seed: 1, numRuns: 60 },
     )
+  })
+
+  test('the end of a range comes as bytes from its file, or from its block if the file has changed', async () => {
+    const bytes = noise(8, 5000)
+    const { root, blocks, get } = await buildFixture(bytes)
+    for (const [files, leafCount] of [
+      [filesOf(blocks), 0],
+      [{ ...filesOf(blocks), read: async () => undefined }, 1],
+    ] as const) {
+      const counting = mock.fn(get)
+      const parts = await Array.fromAsync(
+        readParts({ get: counting, files, cid: root, start: 2100, end: 2300 }),
+      )
+      assert.deepEqual(parts, [bytes.subarray(2100, 2300)])
+      assert.equal(counting.mock.callCount(), 1 + leafCount)
+    }
   })
 
   test('whole files, also empty and inline ones', async () => {

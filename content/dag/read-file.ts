@@ -11,11 +11,12 @@
 // reader holds one block.
 //
 // A reader that can send files gets verified blocks of this machine as files, in runs. What it did not send is loaded
-// and read. The last block always is: it follows when all others have been sent without an error.
+// and read. The last part always comes as bytes: it follows when all others have been sent without an error. Only the
+// requested bytes of its file are read, so a range puts no block into the cache.
 
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
-import type { BodyPart, FileRun, StoredFile } from '../../base/file-part.ts'
+import type { BodyPart, FilePart, FileRun, StoredFile } from '../../base/file-part.ts'
 import { formatCid, rawCodec } from './cid.ts'
 import { decodeNode, type Node } from './decode-node.ts'
 
@@ -35,8 +36,14 @@ export type ReadOptions = {
 
 export type PartOptions = ReadOptions & {
   readonly decode?: typeof decodeNode
-  /** The file of a verified block on this machine. */
-  readonly fileOf?: ((cid: CID) => StoredFile | undefined) | undefined
+  readonly files?: LeafFiles | undefined
+}
+
+export interface LeafFiles {
+  /** Returns the file of a verified block on this machine. */
+  of(cid: CID): StoredFile | undefined
+  /** Returns undefined if the file has changed. */
+  read(part: FilePart): Promise<Uint8Array | undefined>
 }
 
 type Part = {
@@ -54,6 +61,8 @@ type Part = {
   isUnsent?: boolean
 }
 
+type FileNode = Extract<Node, { kind: 'file' }>
+
 const windowDefault = 16
 /** Files in the first run, and in the longest: 16 MiB of full blocks. A run doubles the last one if that was sent. */
 const runFiles = { first: 4, max: 64 }
@@ -65,34 +74,38 @@ const readerClosed = new Error('the reader was closed')
 
 /** Throws `content/unsupported` unless `cid` is a file, and `bytes/malformed` for contradictory sizes. */
 export function readFile(options: ReadOptions): AsyncGenerator<Uint8Array, void, undefined> {
-  // Without `fileOf`, all parts are bytes.
+  // Without `files`, all parts are bytes.
   return readParts(options) as AsyncGenerator<Uint8Array, void, undefined>
 }
 
 /** `readFile` for readers that can send files. Throws the same. */
 export async function* readParts(options: PartOptions): AsyncGenerator<BodyPart, void, undefined> {
-  const { fileOf, decode = decodeNode } = options
+  const { get, files, decode = decodeNode } = options
   let start = options.start ?? 0
   const end = options.end ?? Number.POSITIVE_INFINITY
   // Most files are one raw block, which needs no tree and no window.
   if (options.cid.code === rawCodec && options.signal !== undefined && start < end) {
     options.signal.throwIfAborted()
-    const slice = (await options.get(options.cid, options.signal)).subarray(start, end)
+    const slice = (await get(options.cid, options.signal)).subarray(start, end)
     if (slice.length > 0) yield slice
     return
   }
   const window = createWindow(Math.max(1, options.windowBlocks ?? windowDefault), options.now)
   const leave = new AbortController()
-  const signal = options.signal ? AbortSignal.any([leave.signal, options.signal]) : leave.signal
+  const signal = options.signal ?? leave.signal
+  // Only parts that load ahead can outlast the reader, and their signal costs as much as a short range.
+  let ahead: AbortSignal | undefined
+  const getAhead = (cid: CID) => get(cid, (ahead ??= AbortSignal.any([leave.signal, signal])))
   /** In reverse order: the next part is the last element, where arrays are fast. */
   const parts: Part[] = [{ cid: options.cid, offset: 0, sizeBytes: undefined, depth: 0 }]
   if (start >= end) return
   let filesMax = runFiles.first
   try {
     for (;;) {
-      const run = fileOf && takeFiles(parts, fileOf, start, filesMax)
+      if (parts.length === 0) return
+      signal.throwIfAborted()
+      const run = files && takeFiles(parts, files, start, filesMax)
       if (run !== undefined) {
-        signal.throwIfAborted()
         yield run.files
         const { sentBytes, length } = run.files
         filesMax = sentBytes === length ? Math.min(runFiles.max, 2 * filesMax) : runFiles.first
@@ -100,51 +113,55 @@ export async function* readParts(options: PartOptions): AsyncGenerator<BodyPart,
         restoreUnsent(parts, run.taken, start)
         continue
       }
-      // After a part that was not sent, the next ones can be sent again.
-      loadAhead(parts, parts.at(-1)?.isUnsent ? 1 : window.blocks(), options.get, signal)
-      const part = parts.pop()
-      if (part === undefined) return
-      signal.throwIfAborted()
-      window.waitStarted()
-      const { data, children } = open(
-        part,
-        decode(part.cid, await (part.loading ?? part.loaded?.deref() ?? options.get(part.cid, signal))),
-      )
-      window.arrived()
-      const slice = data.subarray(Math.max(0, start - part.offset), Math.max(0, end - part.offset))
-      for (const child of children.reverse()) {
-        const covers = child.offset < end && child.offset + child.sizeBytes! > start
-        if (covers && child.sizeBytes! > 0) parts.push(child)
+      const part = parts.pop()!
+      const lastFile = files && parts.length === 0 ? fileOf(part, files, start, end) : undefined
+      const lastBytes = lastFile && (await files!.read(lastFile))
+      if (lastBytes !== undefined) {
+        yield lastBytes
+        return
       }
+      const block = part.loading ?? part.loaded?.deref() ?? get(part.cid, signal)
+      // After a part that was not sent, the next ones can be sent again.
+      if (!part.isUnsent) loadAhead(parts, window.blocks() - 1, getAhead)
+      window.waitStarted()
+      const node = fileNodeOf(part, decode(part.cid, await block))
+      window.arrived()
+      const slice = node.data.subarray(Math.max(0, start - part.offset), Math.max(0, end - part.offset))
+      for (const child of childrenWithin(part, node, start, end).reverse()) parts.push(child)
       if (slice.length > 0) {
         yield slice
         window.consumed()
       }
     }
   } finally {
-    leave.abort(readerClosed)
+    if (ahead !== undefined) leave.abort(readerClosed)
   }
+}
+
+/** Returns the bytes of a part within [start, end), if they lie in a file. */
+function fileOf(part: Part, files: LeafFiles, start: number, end: number): FilePart | undefined {
+  const { cid, offset, sizeBytes } = part
+  const file = cid.code === rawCodec && !part.isUnsent ? files.of(cid) : undefined
+  if (file === undefined || file.version.sizeBytes !== sizeBytes) return undefined
+  return { ...file, start: Math.max(0, start - offset), end: Math.min(sizeBytes, end - offset) }
 }
 
 /** Takes the next parts if they are files, but not the last part of all. */
 function takeFiles(
   parts: Part[],
-  fileOf: NonNullable<PartOptions['fileOf']>,
+  source: LeafFiles,
   start: number,
   filesMax: number,
 ): { taken: Part[]; files: FileRun } | undefined {
   const taken: Part[] = []
-  const files: FileRun['parts'][number][] = []
+  const files: FilePart[] = []
   let length = 0
   while (parts.length > 1 && files.length < filesMax) {
-    const part = parts.at(-1)!
-    const file = part.cid.code === rawCodec && !part.isUnsent ? fileOf(part.cid) : undefined
-    if (file === undefined || file.version.sizeBytes !== part.sizeBytes) break
-    const from = Math.max(0, start - part.offset)
-    files.push({ ...file, start: from, end: part.sizeBytes })
-    length += part.sizeBytes - from
-    taken.push(part)
-    parts.pop()
+    const file = fileOf(parts.at(-1)!, source, start, Number.POSITIVE_INFINITY)
+    if (file === undefined) break
+    files.push(file)
+    length += file.end - file.start
+    taken.push(parts.pop()!)
   }
   return files.length === 0 ? undefined : { taken, files: { parts: files, length, sentBytes: 0 } }
 }
@@ -183,16 +200,11 @@ function createWindow(max: number, now?: () => number) {
   }
 }
 
-function loadAhead(
-  parts: readonly Part[],
-  window: number,
-  get: ReadOptions['get'],
-  signal: AbortSignal,
-): void {
+function loadAhead(parts: readonly Part[], window: number, get: (cid: CID) => Promise<Uint8Array>): void {
   for (let i = parts.length - 1; i >= Math.max(0, parts.length - window); i--) {
     const part = parts[i]!
     if (part.loading ?? part.loaded) continue
-    part.loading = get(part.cid, signal)
+    part.loading = get(part.cid)
     // An error of a part that is never reached is ignored; one that is reached throws again.
     part.loading.then(
       bytes => {
@@ -204,7 +216,7 @@ function loadAhead(
   }
 }
 
-function open(part: Part, node: Node): { data: Uint8Array; children: Part[] } {
+function fileNodeOf(part: Part, node: Node): FileNode {
   if (node.kind !== 'file') throw new Fault('content/unsupported', `${formatCid(part.cid)} is not a file`)
   if (part.sizeBytes !== undefined && part.sizeBytes !== node.sizeBytes) {
     throw new Fault(
@@ -215,11 +227,21 @@ function open(part: Part, node: Node): { data: Uint8Array; children: Part[] } {
   if (node.links.length > 0 && part.depth >= depthMax) {
     throw new Fault('bytes/malformed', `a file deeper than ${depthMax} levels`)
   }
-  let offset = part.offset + node.data.length
-  const children = node.links.map(({ cid }, i) => {
-    const child = { cid, offset, sizeBytes: node.blockSizes[i]!, depth: part.depth + 1 }
-    offset += child.sizeBytes
-    return child
-  })
-  return { data: node.data, children }
+  return node
+}
+
+function childrenWithin(
+  parent: Part,
+  { data, links, blockSizes }: FileNode,
+  start: number,
+  end: number,
+): Part[] {
+  const children: Part[] = []
+  for (let i = 0, offset = parent.offset + data.length; i < links.length && offset < end; i++) {
+    const sizeBytes = blockSizes[i]!
+    if (sizeBytes > 0 && offset + sizeBytes > start)
+      children.push({ cid: links[i]!.cid, offset, sizeBytes, depth: parent.depth + 1 })
+    offset += sizeBytes
+  }
+  return children
 }

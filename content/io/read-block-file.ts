@@ -8,14 +8,17 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
 import { lendBytes } from '../../base/buffer-pool.ts'
-import type { FileVersion } from '../../base/file-part.ts'
-import { fileArguments, type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
+import type { FilePart, FileVersion } from '../../base/file-part.ts'
+import { type NativeTcp, nativeTcp } from '../../base/io/native-tcp.ts'
+import { readFileParts } from '../../base/io/read-file-parts.ts'
 import { blockBytesMax } from '../dag/block.ts'
 import { verifiesText } from '../dag/cid.ts'
 import type { VerifiedChecksums } from './verified-checksums.ts'
 import { isSameVersion, sizeBytesMin, type VerifiedFiles, versionOf } from './verified-files.ts'
 
 const smallBytesMax = 128 * 1024
+/** The size of the blocks that a publication makes. */
+const partEndMax = 256 * 1024
 const slowMs = 0.5
 const pauseFactor = 100
 /** A named pipe in place of the file must not block. */
@@ -45,13 +48,45 @@ const readByNode: NativeTcp['readCached'] = (path, buffer, results) => {
   }
 }
 
+/** The result reads the beginning of a file in this thread. It returns the number of bytes, or -1. */
+function createCachedRead(): (path: string, buffer: Uint8Array) => number {
+  const readCached = nativeTcp()?.readCached ?? readByNode
+  let poolUntil = 0
+  return (path, buffer) => {
+    const startedAt = performance.now()
+    if (startedAt < poolUntil) return -1
+    const sizeBytes = readCached(path, buffer, results)
+    // On a busy machine, most slow reads have not waited for the disk, but for other threads.
+    const waitedMs = results[3] === 1 ? performance.now() - startedAt : 0
+    if (waitedMs > slowMs) poolUntil = startedAt + pauseFactor * waitedMs
+    return sizeBytes
+  }
+}
+
+/** The result lends a part of a verified file (`lendBytes`), unless the file has changed. */
+export function createPartReader(): (part: FilePart) => Promise<Uint8Array | undefined> {
+  const readCached = createCachedRead()
+  const space = new Uint8Array(partEndMax)
+  return async part => {
+    const { path, start, end, version } = part
+    const bytes = lendBytes(end - start)
+    // The add-on reads from the beginning, which still costs less than a round trip to the pool.
+    if (readCached(path, space.subarray(0, end)) === end && isSameVersion(version, lastVersion()))
+      bytes.set(space.subarray(start, end))
+    else if ((await readFileParts([part], bytes)) < bytes.length) return undefined
+    return bytes
+  }
+}
+
 const bufferOf = (sizeBytes: number): Uint8Array => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer)
 
 /** Returns false without the add-on, or if the file has another version. */
 async function readVersion(bytes: Uint8Array, path: string, version: FileVersion): Promise<boolean> {
   // The add-on opens, reads and closes in one task, so a thread that crashes meanwhile leaks no descriptor.
-  const parts = fileArguments([{ path, start: 0, end: bytes.length, version }])
-  return bytes.length > 0 && (await nativeTcp()?.readFiles(bytes, ...parts))?.[0] === bytes.length
+  const part = { path, start: 0, end: bytes.length, version }
+  return (
+    bytes.length > 0 && nativeTcp() !== undefined && (await readFileParts([part], bytes)) === bytes.length
+  )
 }
 
 /** Returns the version of the file after the read, or undefined if the file is too short. */
@@ -74,9 +109,8 @@ async function readInto(
 export class BlockFileReader {
   readonly #verified: VerifiedFiles
   readonly #checksums: VerifiedChecksums
-  readonly #readCached = nativeTcp()?.readCached ?? readByNode
+  readonly #readCached = createCachedRead()
   readonly #space = new Uint8Array(smallBytesMax)
-  #poolUntil = 0
 
   constructor(verified: VerifiedFiles, checksums: VerifiedChecksums) {
     this.#checksums = checksums
@@ -103,13 +137,9 @@ export class BlockFileReader {
   #readNow(path: string, key: string): Uint8Array | undefined {
     const known = this.#verified.get(key)
     const readAt = Date.now()
-    const startedAt = performance.now()
     results[1] = -1
-    if ((known?.sizeBytes ?? 0) > smallBytesMax || startedAt < this.#poolUntil) return undefined
-    const sizeBytes = this.#readCached(path, this.#space, results)
-    // On a busy machine, most slow reads have not waited for the disk, but for other threads.
-    const waitedMs = results[3] === 1 ? performance.now() - startedAt : 0
-    if (waitedMs > slowMs) this.#poolUntil = startedAt + pauseFactor * waitedMs
+    if ((known?.sizeBytes ?? 0) > smallBytesMax) return undefined
+    const sizeBytes = this.#readCached(path, this.#space)
     const version = lastVersion()
     if (version?.sizeBytes !== sizeBytes) return undefined
     const bytes = this.#space.subarray(0, sizeBytes)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
@@ -132,6 +132,29 @@ test('the ranges of a cached file have their own bytes', async t => {
   const { one } = await openEdge(t)
   await one.ask('text.txt')
   assert.match(await one.ask('text.txt', 'Range: bytes=0-3,2405-2408'), /\nSome\r.*\ntext\r/s)
+})
+
+test('a range of a large file puts no block into memory, and never has damaged bytes', async t => {
+  const { one, folder, meter } = await openEdge(t)
+  const film = files['film.mp4']
+  const key = keyOf(film.subarray(partBytes, 2 * partBytes))
+  const check = async (start: number, end: number) =>
+    assert.deepEqual(
+      bodyOf(await one.ask('film.mp4', `Range: bytes=${start}-${end - 1}`)),
+      film.subarray(start, end),
+    )
+  await check(partBytes + 7, partBytes + 5000)
+  await check(7, 2 * partBytes)
+  assert.equal(one.content.inMemory!(key), undefined)
+  // The clock of a file system is coarse.
+  const path = blockPathOf(folder, key)
+  const { ctimeMs } = statSync(path)
+  await eventually('the file has changed', () => {
+    writeFileSync(path, film.subarray(0, partBytes))
+    return statSync(path).ctimeMs !== ctimeMs
+  })
+  await check(partBytes + 7, partBytes + 5000)
+  assert.equal(meter.read()['store.corrupt'], 1)
 })
 
 test('a missing block comes from a peer once, and its response says so', async t => {

@@ -17,7 +17,7 @@ interface Sources {
     | undefined
 }
 
-const parseRoot = memoized(parseCid)
+export const parseRoot = memoized(parseCid)
 
 export class ImmediateReads {
   readonly #sources: Sources

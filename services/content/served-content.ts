@@ -11,11 +11,12 @@ import { readParts } from '../../content/dag/read-file.ts'
 import { type GetOnPath, resolvePath } from '../../content/dag/resolve-path.ts'
 import type { DenyChecks } from '../../content/deny/deny-checks.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
+import { createPartReader } from '../../content/io/read-block-file.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Source } from '../../content/store/local-blocks.ts'
 import type { Content, Resolved } from '../../edge/dependencies.ts'
-import { ImmediateReads } from './immediate-reads.ts'
+import { ImmediateReads, parseRoot } from './immediate-reads.ts'
 
 /** Decoded directories with 20,000 entries fit into this memory. */
 const directoryBytesMax = 8 * 1024 * 1024
@@ -33,22 +34,30 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
   const decode = createDecoder({ bytesMax: directoryBytesMax })
   const now = new ImmediateReads({ blocks, denied }, decode)
   const arrivals = new LRUCache<string, Source>({ max: arrivalsMax })
+  const lendFilePart = createPartReader()
+  const decodedBlock = (root: string, cid: CID): Uint8Array | undefined =>
+    denied?.hasRoot?.(root) || denied?.hasBlock(cid) ? undefined : decode.blockOf(formatCid(cid))
   async function* readFrom(
     [root, cid, { start, end }, signal, onSource]: Parameters<Content['read']>,
-    findFile?: Blocks['file'],
+    acceptsFiles = false,
   ): AsyncGenerator<BodyPart> {
-    const site = parseCid(root)
     const notify = (source: Source): void => {
       if (onSource === undefined) return
       onSource(arrivals.get(cid) ?? source)
       arrivals.delete(cid)
     }
-    const get = (cid: CID, signal: AbortSignal) => blocks.get(cid, { root: site, signal, onSource: notify })
+    const get = async (cid: CID, signal: AbortSignal) =>
+      decodedBlock(root, cid) ?? blocks.get(cid, { root: parseRoot(root), signal, onSource: notify })
+    const fileOf: Blocks['file'] = cid => {
+      const file = denied?.hasRoot?.(root) ? undefined : blocks.file(cid)
+      if (file !== undefined) notify({ from: 'disk' })
+      return file
+    }
     try {
       yield* readParts({
         get,
         decode,
-        fileOf: findFile,
+        files: acceptsFiles ? { of: fileOf, read: lendFilePart } : undefined,
         cid: parseCid(cid),
         start,
         end,
@@ -75,8 +84,7 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
     const visited: CID[] = []
     const get: GetOnPath = async (cid, rest) => {
       visited.push(cid)
-      const key = formatCid(cid)
-      const decoded = denied?.hasRoot?.(root) || denied?.hasBlock(cid) ? undefined : decode.blockOf(key)
+      const decoded = decodedBlock(root, cid)
       if (decoded !== undefined) return decoded
       const bytes = await blocks.get(cid, {
         root: site,
@@ -84,6 +92,7 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
         onSource,
         ...(rest !== undefined && { position: { path, rest } }),
       })
+      const key = formatCid(cid)
       if (source?.from === 'disk' && isRawCid(key)) now.setLeaf(key, bytes)
       return bytes
     }
@@ -117,6 +126,6 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
       return bytes
     },
     read: (...request) => readFrom(request) as AsyncGenerator<Uint8Array>,
-    readParts: (...request) => readFrom(request, blocks.file),
+    readParts: (...request) => readFrom(request, true),
   }
 }
