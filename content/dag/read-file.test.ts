@@ -79,9 +79,9 @@ describe('reading', () => {
       [{ ...filesOf(blocks), read: async () => undefined }, 1],
     ] as const) {
       const counting = mock.fn(get)
-      const parts = await Array.fromAsync(
-        readParts({ get: counting, files, cid: root, start: 2100, end: 2300 }),
-      )
+      const options = { get: counting, files, cid: root, start: 2100, end: 2300 }
+      const parts: unknown[] = []
+      for await (const part of readParts(options)) parts.push(part)
       assert.deepEqual(parts, [bytes.subarray(2100, 2300)])
       assert.equal(counting.mock.callCount(), 1 + leafCount)
     }
