@@ -68,20 +68,34 @@ export interface CertificateInfo {
 /** Parses the first certificate of a PEM chain. Throws Fault `certificate/refused` if that is invalid. Times in ms. */
 export function parseCertificate(chain: string): CertificateInfo {
   try {
-    const [first] = x509.PemConverter.decode(chain)
-    const certificate = new x509.X509Certificate(first!)
-    const authority = certificate.getExtension(x509.AuthorityKeyIdentifierExtension)?.keyId
-    const names = certificate.getExtension(x509.SubjectAlternativeNameExtension)?.names.toJSON() ?? []
+    // The parser of Node.js is many times faster than the library's, and a start reads every certificate.
+    const certificate = new X509Certificate(chain)
+    const authority = authorityKeyIdIn(certificate.raw)
     const serial = derInteger(certificate.serialNumber).toString('base64url')
+    // Node.js escapes the commas within a name.
+    const names = certificate.subjectAltName?.split(', ') ?? []
     return {
-      notBefore: certificate.notBefore.getTime(),
-      notAfter: certificate.notAfter.getTime(),
-      certId: authority && `${Buffer.from(authority, 'hex').toString('base64url')}.${serial}`,
-      names: names.filter(({ type }) => type === 'dns').map(({ value }) => value.toLowerCase()),
+      notBefore: certificate.validFromDate.getTime(),
+      notAfter: certificate.validToDate.getTime(),
+      certId: authority && `${authority.toString('base64url')}.${serial}`,
+      names: names.filter(name => name.startsWith('DNS:')).map(name => name.slice(4).toLowerCase()),
     }
   } catch (cause) {
     throw new Fault('certificate/refused', 'the authority returned no valid certificate', { cause })
   }
+}
+
+/** DER of id-ce-authorityKeyIdentifier, which is never critical, and the tag of its value (RFC 5280 §4.2.1.1). */
+const authorityKeyStart = Buffer.from('0603551d2304', 'hex')
+
+/** Finds the one field that Node.js does not expose: OCTET STRING { SEQUENCE { [0] keyIdentifier, … } }. */
+function authorityKeyIdIn(der: Buffer): Buffer | undefined {
+  const start = der.indexOf(authorityKeyStart)
+  if (start < 0) return undefined
+  const afterLength = (at: number): number => at + 1 + (der[at]! > 0x80 ? der[at]! - 0x80 : 0)
+  const sequence = afterLength(start + authorityKeyStart.length)
+  const field = afterLength(sequence + 1)
+  return der[field] === 0x80 ? der.subarray(field + 2, field + 2 + der[field + 1]!) : undefined
 }
 
 /** The content octets of a positive INTEGER: 00 precedes a first octet above 7f (RFC 9773 §4.1). */
