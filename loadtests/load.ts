@@ -1,4 +1,4 @@
-// `npm run load -- world|pages|edge|rest|steady|publish|dashboard|dns|http|household`: measures INXT beside others.
+// `npm run load -- KIND`: measures INXT under load, mostly beside other programs.
 //
 // Each kind has a file of its own, which describes its flags. `world` measures networks across continents,
 // `pages`, `edge`, `rest` and `steady` an edge, `dns` and `http` the servers of `inxt serve`, and `household` the
@@ -12,7 +12,7 @@ const file = join(import.meta.dirname, `${kind}-load.ts`)
 if (/^[a-z]+$/.test(kind) && existsSync(file)) await import(file)
 else {
   console.error(
-    'usage: npm run load -- world|pages|edge|rest|steady|publish|dashboard|dns|http|household [--json]',
+    'usage: npm run load -- world|pages|edge|rest|steady|publish|growth|dashboard|dns|http|household [--json]',
   )
   process.exitCode = 2
 }

@@ -1,0 +1,1 @@
+export function traffic(): { readonly requests: number; readonly bytes: number }
