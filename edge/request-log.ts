@@ -9,8 +9,6 @@ export interface EndedRequest {
   /** The status of the response, 499 if the client left before it, as in nginx, or one of `failedStatuses`. */
   readonly status: number
   readonly trace: RequestTrace
-  /** The id on the error page. */
-  readonly id: string | undefined
   readonly begunAt: number
   /** Undefined if the whole response was sent at once. */
   readonly answeredAt: number | undefined
@@ -21,6 +19,10 @@ export interface RequestLog {
   keyOf(host: string): string | undefined
   add(key: string, ended: EndedRequest): void
 }
+
+/** Returns the time on the way to another edge and back, if that edge has told its own. */
+export const edgesMsOf = ({ originMs, waitedMs = 0, remoteMs }: RequestTrace): number | undefined =>
+  remoteMs === undefined ? undefined : Math.max(0, (originMs ?? waitedMs) - remoteMs)
 
 /** Status for a request whose client left before the response. */
 export const leftStatus = 499

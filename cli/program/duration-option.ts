@@ -14,6 +14,9 @@ export function durationMs(text: string): number {
   return 1000 * seconds
 }
 
+export const shortDurationMs = (text: string): number =>
+  /^\d{1,9}ms$/.test(text) ? Number.parseInt(text, 10) : durationMs(text)
+
 /** For a flag whose bare number counts units of `unitS` seconds. Returns that count, which may be 0. */
 export const durationIn =
   (unitS: number) =>

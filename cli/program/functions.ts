@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { addBucket } from './bucket.ts'
 import { addDatabases, addHome } from './databases.ts'
-import { durationMs } from './duration-option.ts'
+import { durationMs, shortDurationMs } from './duration-option.ts'
 import {
   changeCopiesOption,
   example,
@@ -32,10 +32,13 @@ export function addFunctions(program: Command): void {
     )
     .option('--since <age>', 'with --requests: search this far back, such as 10m, 1h or 2d', durationMs)
     .option('--until <age>', 'with --requests: leave out newer requests', durationMs)
-    .option('--id <id>', 'with --requests: find the request id of an error page')
+    .option('--id <id>', 'with --requests: find the id of an error page or of X-Inxt-Request-Id')
     .option('--client <address>', 'with --requests: search for an address or a network')
     .option('--status <status>', 'with --requests: search for a status, such as 404 or 5xx')
     .option('--path <prefix>', 'with --requests: search for paths that begin with this')
+    .option('--country <code>', 'with --requests: search for a country, such as BR')
+    .option('--edge <address>', 'with --requests: search only the log of this edge')
+    .option('--slower <time>', 'with --requests: search for a longer wait, such as 500ms', shortDurationMs)
     .option('--limit <count>', 'with --requests: number of past requests to list (default: 100)', wholeNumber)
     .option('--export <format>', 'with --requests: print all stored requests that match, as jsonl or csv')
     .option('--full-addresses', 'with --requests: do not shorten the addresses of visitors', false)

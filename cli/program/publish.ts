@@ -137,8 +137,8 @@ export function addPublishing(program: Command): void {
     .action(async (folder, options) => (await import('../commands/project/dev.ts')).dev(folder, options))
 
   example(granting(program.command('stats')), 'inxt stats mysite --days 7')
-    .description('show requests, bytes and errors of your site by day; its deploy key is enough')
-    .argument('[names...]', 'names of sites, without suffix (default: the one in inxt.json)')
+    .description('show the traffic, errors and response times of a site, or rank all sites and servers')
+    .argument('[names...]', 'names of sites, without suffix (default: the one in inxt.json, or all)')
     .option('--days <count>', 'number of days until today', wholeNumber, 30)
     .option('--details', 'also count by hour, status, cache result and path', false)
     .action(async (names, options) => (await import('../commands/usage/stats.ts')).stats(names, options))

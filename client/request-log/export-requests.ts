@@ -1,7 +1,7 @@
 // Exports the request log of a site from all its edges. One page of each edge is in memory at a time.
 
 import * as v from 'valibot'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
 import { type ExportedPage, requestFilter, requestLogApi } from '../../services/request-log/api.ts'
@@ -9,7 +9,14 @@ import { renewedGrant } from '../edges/edge-logs.ts'
 import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { type ExportFormat, exportFormats } from './export-formats.ts'
-import { type EdgeLogState, hasFailed, noteOn, type RequestQuery } from './read-requests.ts'
+import {
+  type EdgeLogState,
+  filtered,
+  firstPublishedAt,
+  hasFailed,
+  noteOn,
+  type RequestQuery,
+} from './read-requests.ts'
 import { type RequestLogLine, withLog } from './site-logs.ts'
 
 export interface ExportRequest extends SiteRequest, Omit<RequestQuery, 'limit' | 'sinceMs'> {
@@ -41,6 +48,7 @@ export interface EdgePages {
 const querySchema = v.pipe(
   v.object({
     ...requestFilter.entries,
+    slowerThanMs: v.optional(wholeNumber),
     sinceMs: v.optional(wholeNumber),
     untilMs: v.optional(wholeNumber, 0),
   }),
@@ -70,19 +78,21 @@ export async function exportRequests(request: ExportRequest): Promise<ExportedRe
             timeoutMs,
             params: { name: log.name },
             query: { ...query, cursor },
-          }),
+          }).then(page => filtered(page, terms)),
       }),
     )
-    const exported = await mergePages(sources, request)
+    const publishedAt = request.sinceMs && (await firstPublishedAt(request, log.name).catch(withoutFault))
+    const exported = await mergePages(sources, request, publishedAt)
     await reportMissingEdges(request, exported.edges.filter(hasFailed), [log.name])
     return { site: log.name, ...exported }
   })
 }
 
-/** Throws the Fault of an edge if none has answered. Nothing is written then. */
+/** A log from before `publishedAt` is complete. Throws the Fault of an edge if none has answered. */
 export async function mergePages(
   sources: readonly EdgePages[],
   { format, write, signal, sinceMs }: Pick<ExportRequest, 'format' | 'write' | 'signal' | 'sinceMs'>,
+  publishedAt = 0,
 ): Promise<Omit<ExportedRequests, 'site'>> {
   const readers = sources.map(source => new EdgeReader(source))
   const { head, line } = exportFormats[format]
@@ -100,7 +110,7 @@ export async function mergePages(
   const isSampled = readers.some(reader => reader.isSampled)
   const lacking = readers.filter(
     ({ log, hasGap }) =>
-      log.state !== 'ok' || hasGap || (sinceMs !== undefined && log.beginsAt !== undefined),
+      log.state !== 'ok' || hasGap || (sinceMs !== undefined && (log.beginsAt ?? -1) >= publishedAt),
   )
   const notes = [...(isSampled ? [samplingNote] : []), ...lacking.map(reader => reader.note())]
   return { lines, isComplete: notes.length === 0, isSampled, edges: readers.map(({ log }) => log), notes }

@@ -1,7 +1,7 @@
 // Searches the past requests of a site at all its edges, and says what is missing.
 
 import * as v from 'valibot'
-import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
@@ -25,7 +25,7 @@ export interface RequestQuery {
   readonly sinceMs?: number | undefined
   /** Age of the newest request. */
   readonly untilMs?: number | undefined
-  /** The request id on an error page. */
+  /** The request id on an error page, or in `X-Inxt-Request-Id`. */
   readonly id?: string | undefined
   /** An address or a network. */
   readonly client?: string | undefined
@@ -33,6 +33,12 @@ export interface RequestQuery {
   readonly status?: string | undefined
   /** A prefix of the path. */
   readonly path?: string | undefined
+  /** Two letters, such as `BR`. */
+  readonly country?: string | undefined
+  /** The address of an edge. */
+  readonly edge?: string | undefined
+  /** A time that the wait for the first byte must exceed. */
+  readonly slowerThanMs?: number | undefined
   /** Number of newest lines: 100 by default, and at most 5,000. */
   readonly limit?: number | undefined
   readonly fullAddresses?: boolean | undefined
@@ -70,6 +76,7 @@ export interface PastRequests {
 const querySchema = v.pipe(
   v.object({
     ...requestFilter.entries,
+    slowerThanMs: v.optional(wholeNumber),
     sinceMs: wholeNumber,
     untilMs: v.optional(wholeNumber, 0),
     limit: v.optional(v.pipe(wholeNumber, v.maxValue(searchLimits.linesMax)), searchLimits.linesDefault),
@@ -91,9 +98,9 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
     const authorization = await renewedGrant(log)()
     const call = { authorization, timeoutMs, params: { name }, query }
     const answers = edges.map(async edge => {
-      const answer = await callEdge(edge, requestLogApi.requests, call).catch(error =>
-        isFault(error) ? error : Promise.reject(error),
-      )
+      const answer = await callEdge(edge, requestLogApi.requests, call)
+        .then(page => filtered(page, terms))
+        .catch(error => (isFault(error) ? error : Promise.reject(error)))
       return { address: edge.address, answer }
     })
     const received = await Promise.all(answers)
@@ -105,8 +112,15 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
   })
 }
 
+/** Fault edge/failed if the edge has ignored a filter that it does not know. */
+export function filtered<Page extends Pick<RequestLogResponse, 'requests'>>(page: Page, query: RequestQuery) {
+  const [country, ms] = [query.country?.toUpperCase(), query.slowerThanMs ?? -1]
+  if (page.requests.every(line => line.ms > ms && (!country || line.country === country))) return page
+  throw new Fault('edge/failed', 'it needs an upgrade to search by country or duration')
+}
+
 /** Returns undefined unless the whole history of the site is short and known. */
-async function firstPublishedAt(request: SiteRequest, name: string): Promise<number | undefined> {
+export async function firstPublishedAt(request: SiteRequest, name: string): Promise<number | undefined> {
   await using chain = await openChainOf(request, request.network.edges)
   const { versions, isComplete } = await knownHistory(chain, name, versionsMax)
   return isComplete && versions.length < versionsMax ? versions.at(-1)?.at : undefined

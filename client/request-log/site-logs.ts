@@ -1,5 +1,6 @@
 // Reads and follows what the code of a site prints, and the requests of its visitors, at all edges.
 
+import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { type LoggedRequest, requestLogApi } from '../../services/request-log/api.ts'
@@ -65,12 +66,19 @@ export function followRequests(
   })
 }
 
-export async function withLog<T>(request: SiteRequest, use: (log: LogRequest) => Promise<T>): Promise<T> {
+export async function withLog<T>(
+  request: SiteRequest & { readonly edge?: string | undefined },
+  use: (log: LogRequest) => Promise<T>,
+): Promise<T> {
   const name = await siteOf(request)
   await using stack = new AsyncDisposableStack()
   const onMissing = ({ message }: Error): void =>
     request.onWarning?.(`the lines of an edge are missing: ${message}`)
-  return await use({ ...(await openWayToEdges(request, stack)), name, now: Date.now, onMissing })
+  const way = await openWayToEdges(request, stack)
+  const edges = way.edges.filter(({ address }) => address === (request.edge ?? address))
+  if (request.edge !== undefined && edges.length === 0)
+    throw new Fault('input/invalid', `${request.edge} is not the address of an edge of this network`)
+  return await use({ ...way, edges, name, now: Date.now, onMissing })
 }
 
 async function follow<Line>(

@@ -11,6 +11,7 @@ import type { UsageResponse } from '../../services/publish/api/publisher.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { dayOf, lastDays } from '../../services/usage/api/usage.ts'
 import { VisitorSketch } from '../../services/usage/api/visitor-sketch.ts'
+import { addCount } from '../../services/usage/api/waits.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
 import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import { addressesOf } from '../network/network-profile.ts'
@@ -19,6 +20,7 @@ import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { assetNote } from '../proxy/uncached-assets.ts'
 import { type CountryTraffic, trafficByCountry } from './country-traffic.ts'
 import { collectFigures, requireDays } from './edge-figures.ts'
+import { type ResponseTimes, responseTimesOf } from './response-times.ts'
 
 export interface Traffic {
   /** Requests except INXT's own checks. */
@@ -68,10 +70,16 @@ export interface TrafficDetails {
   /** Requests by cache result as in the request log, such as `file`, `hit` and `miss`, or else `blocked`. */
   readonly cacheResults: readonly RequestsBy[]
   readonly countries: readonly RequestsBy[]
-  /** Frequent paths only. Both lists of paths are empty without the right to read logs. */
+  /** Frequent paths only. All lists of paths are empty without the right to read logs. */
   readonly paths: readonly RequestsBy[]
   /** Paths that returned 404. */
   readonly missingPaths: readonly RequestsBy[]
+  readonly serverErrorsByPath: Readonly<Record<string, number>>
+  /** Total time of the responses that took over 250 ms. */
+  readonly waitedMsByPath: Readonly<Record<string, number>>
+  readonly bytesByPath: Readonly<Record<string, number>>
+  /** Hours are in the order of time. */
+  readonly times: Readonly<Record<'country' | 'edge' | 'hour', readonly ResponseTimes[]>>
 }
 
 export interface RequestsBy {
@@ -88,6 +96,10 @@ export interface SiteStatistics {
   /** Traffic per edge, and its place in degrees if it reports one. */
   readonly edges: readonly (Traffic & {
     readonly address: string
+    /** Body bytes that the edge sent to other edges, as their shield or home edge. */
+    readonly edgeBytes: number
+    /** What its network interface sent in these days and this month. Only for members who see all sites. */
+    readonly link?: UsageResponse['link']
     readonly place?: { readonly latitude: number; readonly longitude: number }
   })[]
   /** The edges that served each country. The country with most requests is first. */
@@ -223,9 +235,11 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
       }
     }),
     referrers: referrersOf(all),
-    edges: valid.map(({ address, usage, place }) => ({
+    edges: valid.map(({ address, usage, place, link }) => ({
       address,
       ...trafficOf(usage),
+      edgeBytes: sumsOf(usage, 'edge-bytes').get('') ?? 0,
+      ...(link && { link }),
       ...(place && { place }),
     })),
     countries: trafficByCountry(
@@ -247,7 +261,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     ...(onAssets[0] !== undefined && { assetNote: onAssets[0] }),
     services: servicesOf(all),
     ...(request.details && {
-      details: { ...detailsOf(all), ...(hidesPaths && { paths: [], missingPaths: [] }) },
+      details: { ...detailsOf(all, valid), ...(hidesPaths && { paths: [], missingPaths: [] }) },
     }),
   }
 }
@@ -259,11 +273,9 @@ function sumsOf(
   keyOf = (rest: string, _day: string) => rest,
 ): Map<string, number> {
   const sums = new Map<string, number>()
-  for (const { day, service, unit, amount } of usage) {
-    if (service !== 'traffic' || !unit.startsWith(kind)) continue
-    const key = keyOf(unit.slice(kind.length), day)
-    sums.set(key, (sums.get(key) ?? 0) + amount)
-  }
+  for (const { day, service, unit, amount } of usage)
+    if (service === 'traffic' && unit.startsWith(kind))
+      addCount(sums, keyOf(unit.slice(kind.length), day), amount)
   return sums
 }
 
@@ -336,13 +348,19 @@ function countriesOf(usage: Usage): [country: string, requests: number][] {
   return ranked(sumsOf(usage, 'requests-')).filter(([country]) => /^[A-Z]{2}$/.test(country))
 }
 
-function detailsOf(usage: Usage): TrafficDetails {
+function detailsOf(usage: Usage, edges: readonly { address: string; usage: Usage }[]): TrafficDetails {
   const top = (kind: string): RequestsBy[] =>
     ranked(sumsOf(usage, kind))
       .slice(0, listedMax)
       .map(([value, requests]) => ({ value, requests }))
   const hourOf = (hour: string, day: string): string => `${day}T${hour.padStart(2, '0')}:00Z`
   const errors = sumsOf(usage, 'hour-errors ', hourOf)
+  const byPath = (kind: string) =>
+    Object.fromEntries(top(kind).map(({ value, requests }) => [value, requests]))
+  const byHour = responseTimesOf(sumsOf(usage, 'hour-wait ', (rest, day) => `${day} ${rest}`))
+  const byEdge = edges.map(edge =>
+    sumsOf(edge.usage, 'hour-wait ', rest => rest.replace(/\S+/, edge.address)),
+  )
   return {
     hours: [...sumsOf(usage, 'hour ', hourOf)]
       .map(([hour, requests]) => ({ at: Date.parse(hour), requests, errors: errors.get(hour) ?? 0 }))
@@ -353,6 +371,14 @@ function detailsOf(usage: Usage): TrafficDetails {
     countries: top('requests-'),
     paths: top('path '),
     missingPaths: top('missing '),
+    serverErrorsByPath: byPath('failed '),
+    waitedMsByPath: byPath('slow '),
+    bytesByPath: byPath('sent '),
+    times: {
+      country: responseTimesOf(sumsOf(usage, 'wait ')),
+      edge: byEdge.flatMap(responseTimesOf),
+      hour: byHour.sort((a, b) => a.value.localeCompare(b.value)),
+    },
   }
 }
 

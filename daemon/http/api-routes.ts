@@ -9,6 +9,7 @@ import { inviteEdges } from '../../content/replication/replicate-upload.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { RuleCache } from '../../edge/sites/rule-files.ts'
+import { viewOfKeys } from '../../services/access/caller-view.ts'
 import { combineRoutes } from '../../services/combine-services.ts'
 import type { EdgeContext, ServiceContext } from '../../services/edge-context.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
@@ -99,6 +100,10 @@ function routesOptions(
     collectUsage,
     trafficDetails: context.trafficDetails,
     geography: api.geography,
+    linkFor(account, days) {
+      const seesAll = api.isPrivateNetwork && viewOfKeys(network.team(), [account], () => []) === undefined
+      return seesAll ? api.allowance.sent(days, Date.now()) : undefined
+    },
     functionLog: (site, after) => api.logs.read(edge.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
     isPublic: root => privacy.isPublic(root),

@@ -32,6 +32,7 @@ import type { HashVisitor } from '../../services/usage/io/visitor-key.ts'
 import type { EdgeGeography } from '../../services/usage/usage-route.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import type { EdgeGateway } from '../gateway/edge-gateway.ts'
+import type { Allowance } from '../io/watch-allowance.ts'
 import type { Reachability } from '../reachability/io/check-other-edges.ts'
 
 export interface HttpSources {
@@ -81,6 +82,7 @@ interface ApiSources {
   readonly preview: UploadsOptions['preview']
   readonly logs: SiteLogs
   readonly geography: EdgeGeography
+  readonly allowance: Allowance
   /** Further routes of the edge's own interface, by the name of their part. */
   readonly routes: Readonly<Record<string, Routes | undefined>>
   /** Signs blocks for other edges. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtempDisposableSync } from 'node:fs'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -16,7 +16,7 @@ async function open(folder: string, allowed = '10TB') {
   const log = createLog({ name: 'test', level: 'silent' })
   const settings = settingsFrom([{ source: 'test', values: { 'edge.monthlyTrafficBytes': allowed } }])
   const [stack, problems] = [new AsyncDisposableStack(), new Problems(log)]
-  const allowance = (await openAllowance({ settings, folder, log, stack }, problems))!
+  const allowance = await openAllowance({ settings, folder, log, stack }, problems)
   return { allowance, problem: () => problems.list()[0], [Symbol.asyncDispose]: () => stack.disposeAsync() }
 }
 
@@ -56,8 +56,22 @@ test('the count survives a restart and a wrong clock', async () => {
   assert.match(second.problem()!.what, /^50 %/)
 })
 
-test('without the setting, nothing is counted', async () => {
+test('without the setting, the days and the month are counted, and nobody is warned', async () => {
   using folder = newFolder()
   await using edge = await open(folder.path, '0')
-  assert.equal(edge.allowance, undefined)
+  assert.equal(edge.allowance.sent(2, +day(3)), undefined)
+  for (const number of [0, 1, 2, 3]) edge.allowance.count(tb, day(number))
+  const sent = { bytes: 2 * tb, monthBytes: 3 * tb, allowanceBytes: undefined }
+  assert.deepEqual(
+    [edge.allowance.sent(2, +day(3)), edge.allowance.lead, edge.problem()],
+    [sent, 0, undefined],
+  )
+})
+
+test('a file without days keeps its month', async () => {
+  using folder = newFolder()
+  writeFileSync(join(folder.path, 'allowance.json'), '{"format":1,"months":[["2030-04",700]]}')
+  await using edge = await open(folder.path)
+  edge.allowance.count(1, day(2))
+  assert.deepEqual(edge.allowance.sent(30, +day(2)), { bytes: 1, monthBytes: 701, allowanceBytes: 10 * tb })
 })

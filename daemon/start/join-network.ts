@@ -33,7 +33,7 @@ import { openContent } from '../content/content.ts'
 import type { BaseParts } from '../create-host.ts'
 import { createNetwork } from '../create-network.ts'
 import { createLoadMeter } from '../io/measure-load.ts'
-import { openAllowance } from '../io/watch-allowance.ts'
+import { type Allowance, openAllowance } from '../io/watch-allowance.ts'
 import { watchLink } from '../io/watch-link.ts'
 import { NameCache } from '../names/names.ts'
 import { openOverlay } from '../overlay/overlay.ts'
@@ -44,6 +44,7 @@ export interface CoreParts extends BaseParts {
   readonly overlay: Overlay
   readonly statements: StatementPart
   readonly targets: Targets
+  readonly allowance: Allowance
   /** Undefined on an open network. */
   readonly activity: Activity | undefined
   /** Undefined on a private network. */
@@ -121,6 +122,7 @@ export async function joinNetwork(
     content,
     health,
     clients,
+    allowance,
     access,
     statements,
     targets: new Targets(),

@@ -139,6 +139,7 @@ async function httpSources(
       preview: naming.previews?.add,
       logs: host.sites.logs,
       geography: core.clients,
+      allowance: core.allowance,
       routes: { ...partRoutes(context, parts, dns), origins: originRoutes },
       sign: signerFor(context, chain, network.overlay),
       dashboard: parts.dashboard?.forTeam,

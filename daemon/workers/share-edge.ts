@@ -127,7 +127,7 @@ export function receiveTraffic(
     hashVisitor,
     tenureOf: site => tenures.keyOf(site),
     isServed: (site, host) => typeof sites.find(site) !== 'string' || services.tunnels?.siteOf(host) === site,
-    countries: countCountries(usage, countryOfClient, Date.now, realRandom),
+    countries: countCountries(usage, trafficDetails, countryOfClient, Date.now, realRandom),
     details: new TrafficDetails(trafficDetails, Date.now, isOwnHost),
     onDetails: watch.onDetails,
     onAnswers(site, requests, errors, host) {

@@ -4,12 +4,11 @@
 // a Fault as its reason. An error of a handler that is no Fault is a bug in this code: it is counted, logged and
 // answered with 500, and no request can stop the process.
 
-import { randomUUID } from 'node:crypto'
 import { probePath } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { failedStatuses, isEndlessType, pageFailures } from '../../base/pages/page-failure.ts'
-import { errorPage, requestIdLength, withRequestId } from '../error-page.ts'
+import { errorPage, withRequestId } from '../error-page.ts'
 import { isProbeResponse } from '../pipeline/page-probes.ts'
 import { hungStatus, leftStatus } from '../request-log.ts'
 import { noBody } from '../semantics/body.ts'
@@ -19,6 +18,7 @@ import { memoized } from '../semantics/memoized.ts'
 import type { Field, IngressRequest, IngressResponse, RequestTrace } from '../semantics/message.ts'
 import { emptyTrace, fieldValue, isNamed, preparedPart } from '../semantics/message.ts'
 import { type Client, forwardedClient, type ServerContext } from './client-limits.ts'
+import { requestIdOf } from './request-id.ts'
 
 export type ReceivedRequest = Required<
   Pick<IngressRequest, 'method' | 'target' | 'version' | 'fields' | 'body' | 'trailers' | 'interim'>
@@ -35,7 +35,6 @@ export class Exchange {
   readonly #trace = emptyTrace()
   /** Taken as early as possible, so that the next owner of a name gets no request that began before the sale. */
   #logKey: string | undefined
-  #id: string | undefined
   #answeredAt: number | undefined
   /** Status for the log if the client does not get the handler's response. */
   #otherStatus: number | undefined
@@ -178,17 +177,16 @@ export class Exchange {
       response,
       status: this.#otherStatus ?? response.status,
       trace: this.#trace,
-      id: this.#id,
       begunAt: this.begunAt,
       answeredAt: this.#answeredAt,
     })
   }
 
-  /** Gives an error page the id of its line in the log. */
+  /** Adds the id of the line in the log. Files and cache hits have none, because it would slow them down. */
   #identified(response: IngressResponse): IngressResponse {
-    if (response.failure === undefined || !this.#isLogged()) return response
-    this.#id = randomUUID().replaceAll('-', '').slice(-requestIdLength)
-    return withRequestId(response, this.#id)
+    const trace = this.#trace
+    if ((response.failure ?? trace.origin ?? trace.id) === undefined || !this.#isLogged()) return response
+    return withRequestId(response, requestIdOf(trace))
   }
 
   #sentBytes(): number {

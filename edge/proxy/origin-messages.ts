@@ -23,6 +23,8 @@ export const failureField = 'x-inxt-failure'
 
 /** Names the version of the site in the requests to a shield and in its responses (shield.ts). */
 export const shieldField = 'x-inxt-shield'
+/** The time in ms that a shield or home edge took until its response began. */
+export const remoteTimeField = 'x-inxt-took'
 
 export interface OriginRequest {
   readonly method: string

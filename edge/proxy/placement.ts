@@ -11,6 +11,7 @@ import { functionFailed } from '../pipeline/functions.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import {
   emptyResponse,
+  emptyTrace,
   type Field,
   fieldValue,
   type IngressRequest,
@@ -29,7 +30,8 @@ import { askShield, processing, relayedMethods } from './shield.ts'
 
 type Call = FunctionVersion &
   OriginRequest['nearEdge'] &
-  Pick<OriginRequest, 'visit' | 'callFields'> & { readonly route: string; readonly calledRoot?: string }
+  Pick<OriginRequest, 'visit' | 'callFields'> &
+  Readonly<{ route: string; calledRoot?: string; id?: string | undefined }>
 
 /** Precedes the call, as JSON in base64. */
 const callMark = 'function '
@@ -69,7 +71,7 @@ async function runHere(service: SiteFunctions, context: RequestContext) {
   const { request } = context
   const site = required(context, 'site')
   const text = fieldValue(request.fields, shieldField)!.slice(callMark.length)
-  const { root, calledRoot, isPreview, route, visit, callFields, address, country }: Call = JSON.parse(
+  const { root, calledRoot, isPreview, route, visit, callFields, address, country, id }: Call = JSON.parse(
     `${Buffer.from(text, 'base64')}`,
   )
   const isSame = (calledRoot ?? root) === site.root && Boolean(isPreview) === Boolean(site.isPreview)
@@ -86,6 +88,7 @@ async function runHere(service: SiteFunctions, context: RequestContext) {
     visit,
     callFields,
     nearEdge: { address, country },
+    trace: { ...emptyTrace(), id },
   })
   try {
     const response = responseFrom(request, await service.request(site, route, sent), 'function')

@@ -39,6 +39,7 @@ import {
   type OriginAnswer,
   type OriginFailure,
   type OriginRequest,
+  remoteTimeField,
   shieldField,
   wasSent,
 } from './origin-messages.ts'
@@ -163,6 +164,8 @@ export async function askShield(
     throw reason
   })
   if (!('failure' in outcome) && isUsable(outcome)) {
+    const tookMs = Number(fieldValue(outcome.fields, remoteTimeField))
+    if (sent.trace && tookMs >= 0) sent.trace.remoteMs = tookMs
     if (body) void outcome.ended.then(() => body.close())
     return outcome
   }

@@ -89,6 +89,9 @@ export interface RequestTrace {
   failedStatus: number | undefined
   /** Time until the response began; undefined if the handler had it at once. */
   waitedMs: number | undefined
+  /** Time that a shield or home edge took by its own account. */
+  remoteMs: number | undefined
+  id: string | undefined
 }
 
 export function emptyTrace(): RequestTrace {
@@ -101,6 +104,8 @@ export function emptyTrace(): RequestTrace {
     departure: undefined,
     failedStatus: undefined,
     waitedMs: undefined,
+    remoteMs: undefined,
+    id: undefined,
   }
 }
 

@@ -6,6 +6,8 @@ export const bindingField = 'inxt-binding'
 export const routeField = 'inxt-route'
 /** The token of visit-token.ts. */
 export const visitField = 'inxt-visit'
+/** The id that the request has in the log and in its response. */
+export const idField = 'x-inxt-request-id'
 /** Marks a request that another edge forwarded, and the response of an edge that runs no functions. */
 export const passedField = 'inxt-functions'
 /** Text of the error that a function threw, percent-encoded. */

@@ -20,22 +20,21 @@ const loggedRequest = v.object({
   cache: about(v.string(), 'hit, miss, revalidated, stale or bypass for an origin; file, function or edge.'),
   ms: about(nonNegative, 'The time until the response began.'),
   bytes: about(v.nullable(wholeNumber), 'The size of the body, if it was known in advance.'),
-  id: optionalText('The request id on the error page.'),
+  id: optionalText('The value of `X-Inxt-Request-Id` in the response.'),
   country: v.optional(v.string()),
   agent: optionalText('The beginning of User-Agent.'),
   referrer: optionalText('Referer, without its query.'),
   rule: optionalText('The rule that decided.'),
   origin: optionalText('The origin server or shield that was tried last.'),
   originMs: about(v.optional(nonNegative), 'The time until the response of the origin began.'),
+  edgesMs: about(v.optional(nonNegative), 'The time on the way to a shield or home edge, and back.'),
   totalMs: about(v.optional(nonNegative), 'The time until the response ended.'),
   reason: optionalText('Why the request failed or was refused.'),
   count: about(v.optional(wholeNumber), 'The number of requests that a sampled line stands for.'),
 })
 
 export const requestFilter = v.object({
-  id: v.optional(
-    v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/, 'must be the 16 characters on the error page')),
-  ),
+  id: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/, 'must be the 16 characters of a request id'))),
   client: v.optional(
     v.pipe(
       v.string(),
@@ -44,7 +43,10 @@ export const requestFilter = v.object({
   ),
   status: v.optional(v.pipe(v.string(), v.regex(/^[1-5](\d\d|xx)$/, 'must be a status such as 404 or 5xx'))),
   path: about(v.optional(v.pipe(v.string(), v.regex(/^\//, 'must begin with "/"'))), 'A prefix of the path.'),
+  country: v.optional(v.pipe(v.string(), v.regex(/^[a-z]{2}$/i, 'must be two letters, such as BR'))),
 })
+
+const slowerThanMs = about(optionalNumber, 'A time that `ms` must exceed.')
 
 export const searchLimits = { linesDefault: 100, linesMax: 5000 } as const
 
@@ -81,6 +83,7 @@ export const requestLogApi = defineRoutes({
       sinceMs: about(optionalNumber, 'The age of the oldest request. The parameters below need it.'),
       untilMs: about(optionalNumber, 'The age of the newest request.'),
       limit: about(v.optional(numberParameter(0, searchLimits.linesMax)), 'The number of newest lines.'),
+      slowerThanMs,
       ...requestFilter.entries,
     }),
     response: v.object({
@@ -104,6 +107,7 @@ export const requestLogApi = defineRoutes({
       addresses,
       sinceMs: about(optionalNumber, 'The age of the oldest request. Without it, there is no limit.'),
       untilMs: about(optionalNumber, 'The age of the newest request.'),
+      slowerThanMs,
       ...requestFilter.entries,
     }),
     response: v.object({
@@ -118,5 +122,5 @@ export const requestLogApi = defineRoutes({
 export type RequestLogResponse = ResponseOf<typeof requestLogApi.requests>
 export type ExportedPage = ResponseOf<typeof requestLogApi.exportRequests>
 export type LoggedRequest = Infer<typeof loggedRequest>
-export type RequestFilter = Infer<typeof requestFilter>
+export type RequestFilter = Infer<typeof requestFilter> & { readonly slowerThanMs?: number | undefined }
 export type RequestSummary = Infer<typeof summary>

@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
-import type { EndedRequest } from '../../edge/request-log.ts'
+import { type EndedRequest, edgesMsOf } from '../../edge/request-log.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { LoggedRequest } from './api.ts'
@@ -27,7 +27,7 @@ const rounded = (ms: number): number => Math.max(0, Math.round(10 * ms) / 10)
 
 /** `now` is the end of the response on the clock of `begunAt`, and `date` the system time. */
 export function describeRequest(ended: EndedRequest, now: number, date: number): LoggedRequest {
-  const { request, client, response, status, trace, id, begunAt, answeredAt = now } = ended
+  const { request, client, response, status, trace, begunAt, answeredAt = now } = ended
   const { method, target, fields } = request
   const host = fieldValue(fields, 'host')?.toLowerCase()
   const url = target.startsWith('/') ? `${client.isSecure ? 'https' : 'http'}://${host}${target}` : target
@@ -35,6 +35,7 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
   const referrer = fieldValue(fields, 'referer')
   const cache = cacheResultOf(response)
   const reason = trace.failure ?? response.failure ?? reasonOf(status, cache)
+  const edgesMs = edgesMsOf(trace)
   return {
     at: Math.round(date - (now - begunAt)),
     client: client.address,
@@ -44,12 +45,13 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
     cache,
     ms: rounded(answeredAt - begunAt),
     bytes: response.sizeBytes ?? null,
-    id,
+    id: trace.id,
     agent: agent && shortened(decoded(agent)),
     referrer: referrer && shortened(withoutCredentials(referrer.slice(0, 4 * charactersMax))),
     rule: trace.rule,
     origin: trace.origin && shortened(originText(trace.origin)),
     originMs: trace.originMs && rounded(trace.originMs),
+    edgesMs: edgesMs && rounded(edgesMs),
     totalMs: rounded(now - begunAt),
     // A reason may quote the URL.
     reason:

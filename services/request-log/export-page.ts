@@ -1,8 +1,8 @@
 // Reads one page of an export. The cursor holds all of its state, so an export outlasts a restart of the edge.
 
-import type { ExportedPage, LoggedRequest, RequestFilter } from './api.ts'
+import type { ExportedPage, LoggedRequest } from './api.ts'
 import type { RequestStore } from './io/request-store.ts'
-import { LineFilter } from './line-filter.ts'
+import { type FilterTerms, LineFilter } from './line-filter.ts'
 
 export interface ExportCursor {
   readonly sinceAt: number
@@ -30,7 +30,7 @@ export function parseCursor(text: string): ExportCursor {
 export async function readExportPage(
   store: Pick<RequestStore, 'batches' | 'lostUntil'>,
   tenure: string,
-  terms: RequestFilter,
+  terms: Omit<FilterTerms, 'sinceAt' | 'untilAt'>,
   cursor: ExportCursor,
 ): Promise<ExportedPage> {
   const filter = new LineFilter({ ...terms, sinceAt: cursor.sinceAt, untilAt: cursor.untilAt })

@@ -7,6 +7,7 @@ import type { CountedLine } from './request-sampler.ts'
 export interface FilterTerms extends RequestFilter {
   readonly sinceAt: number
   readonly untilAt: number
+  readonly countryOf?: (client: string) => string | undefined
 }
 
 export const pathOf = ({ url }: LoggedRequest): string => url.replace(/^\w+:\/\/[^/]*/, '')
@@ -23,7 +24,9 @@ export class LineFilter {
 
   /** Takes the text of a batch. A line that stands for several requests gets a `count`. */
   select(text: string): LoggedRequest[] {
-    const { sinceAt, untilAt, id, status, path = '' } = this.#terms
+    const { sinceAt, untilAt, id, status, country, countryOf, slowerThanMs = -1 } = this.#terms
+    // Lines have no query, and a prefix needs no wildcard.
+    const path = this.#terms.path?.replace(/\*$|[?#;].*/s, '') ?? ''
     const digits = status?.replace('xx', '') ?? ''
     const lines: LoggedRequest[] = []
     for (const [count, line] of JSON.parse(text) as CountedLine[]) {
@@ -33,7 +36,8 @@ export class LineFilter {
         line.status < 400 ? id !== undefined || digits >= '4' : digits >= '5' && line.status < 500
       if (count > 1 && !isOtherStratum) this.isSampled = true
       if ((id !== undefined && line.id !== id) || !`${line.status}`.startsWith(digits)) continue
-      if (!pathOf(line).startsWith(path)) continue
+      if (!pathOf(line).startsWith(path) || line.ms <= slowerThanMs) continue
+      if (country !== undefined && countryOf?.(line.client) !== country.toUpperCase()) continue
       if (this.#networks && !isInNetworks(line.client, this.#networks)) continue
       lines.push(id === undefined && count > 1 ? { ...line, count } : line)
     }

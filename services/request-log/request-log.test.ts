@@ -108,6 +108,16 @@ test('visitors who share an error page get their own ids, and each finds its lin
   }
 })
 
+test('a search finds a country, slow responses, and a path as people type it', async t => {
+  const { visit, paths } = (await bench(t)).start()
+  visit('/api/slow?k=x', { begunAt: realClock.now() - 60_000 })
+  visit('/quick')
+  for (const query of ['slowerThanMs=50000', 'path=/api/*', 'path=/api/slow%3Fk=x'])
+    assert.deepEqual(await paths(`${hour}&${query}`), ['/api/slow'])
+  assert.deepEqual(await paths(`${hour}&country=nl`), ['/api/slow', '/quick'])
+  assert.deepEqual(await paths(`${hour}&country=BR`), [])
+})
+
 test('a bug, a cut body and a client that leaves have their reasons', async t => {
   const { serve, read } = (await bench(t)).start()
   async function* broken(): AsyncGenerator<Uint8Array> {

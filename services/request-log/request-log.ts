@@ -26,7 +26,7 @@ type ExportQuery = QueryOf<typeof requestLogApi.exportRequests>
 const expiryIntervalMs = 10 * 60_000
 
 export function openRequestLog(host: Host): Service {
-  const { tenures, settings, date, log } = host
+  const { tenures, settings, date, log, countryOfClient: countryOf } = host
   const threads = new ThreadGroup()
   const followed = new FollowedRequests(host, keys => threads.broadcast(followTopic, keys))
   const store = new RequestStore(host)
@@ -51,6 +51,7 @@ export function openRequestLog(host: Host): Service {
     const sinceAt = now - Math.min(sinceMs, settings['requestLog.retentionMs'])
     const found = new RequestSearch({
       ...query,
+      countryOf,
       sinceAt,
       untilAt: untilMs ? now - untilMs : Number.POSITIVE_INFINITY,
       limit,
@@ -63,7 +64,7 @@ export function openRequestLog(host: Host): Service {
     const { isOn } = store
     const completeAt = isOn ? await inTurn(signal, () => store.scan(tenure, sinceAt, take)) : now
     const { top, ...counts } = found.summary()
-    const clients = top.clients.map(one => ({ ...one, country: host.countryOfClient(one.value) }))
+    const clients = top.clients.map(one => ({ ...one, country: countryOf(one.value) }))
     const beginsAt = completeAt > now - sinceMs ? completeAt : undefined
     const summary = { ...counts, isOn, beginsAt, top: { ...top, clients } }
     return { last: 0, dropped: 0, requests: found.lines(), summary }
@@ -84,7 +85,7 @@ export function openRequestLog(host: Host): Service {
   ): Promise<ExportedPage> => {
     if (!store.isOn) return { isOn: false, requests: [], isSampled: false, hasGap: false }
     const cursor = query.cursor === undefined ? await beginExport(tenure, query) : parseCursor(query.cursor)
-    const page = await inTurn(signal, () => readExportPage(store, tenure, query, cursor))
+    const page = await inTurn(signal, () => readExportPage(store, tenure, { ...query, countryOf }, cursor))
     const hasExpired = (query.sinceMs ?? Infinity) > settings['requestLog.retentionMs']
     return hasExpired ? { beginsAt: cursor.sinceAt, ...page } : page
   }
@@ -92,7 +93,7 @@ export function openRequestLog(host: Host): Service {
     lines.map(line => ({
       ...line,
       client: addresses === 'full' ? line.client : shortened(line.client),
-      country: host.countryOfClient(line.client),
+      country: countryOf(line.client),
     }))
 
   return {

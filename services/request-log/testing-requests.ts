@@ -15,7 +15,6 @@ export function endedRequest({
     response: emptyResponse(status, []),
     status,
     trace: emptyTrace(),
-    id: undefined,
     begunAt,
     answeredAt: undefined,
   }

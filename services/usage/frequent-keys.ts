@@ -4,7 +4,7 @@
 // and a key that becomes popular in the evening is still named.
 
 export interface KeyCount {
-  /** Requests that are not stored yet. */
+  /** Requests, or their bytes or time, that are not stored yet. */
   requests: number
   isNamed: boolean
   /** A preferred key is named before the others, and forgotten after them. */

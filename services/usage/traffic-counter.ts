@@ -6,7 +6,7 @@ import { maintenanceField } from '../../base/pages/page-failure.ts'
 import { isUncachedAsset } from '../../edge/cache/assets.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
-import { hungStatus, leftStatus } from '../../edge/request-log.ts'
+import { edgesMsOf, hungStatus, leftStatus } from '../../edge/request-log.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import {
   type Field,
@@ -16,6 +16,7 @@ import {
   type RequestTrace,
 } from '../../edge/semantics/message.ts'
 import { pathLengthMax, smokeTestAgent } from '../../edge/sites/smoke-test-paths.ts'
+import { addCount, bucketOf, type Waits } from './api/waits.ts'
 import { countPageView, mayBePage, noPageViews, type PageViews } from './page-views.ts'
 import { countSymptoms, failureOf, noSymptoms, type Symptoms } from './symptoms.ts'
 
@@ -59,10 +60,15 @@ export interface PageVisits {
   isFile: boolean
 }
 
-/** Numbers of requests. Paths have no query. Each request is in one of `worked`, `missing` (status 404) and `path`. */
-export interface RequestDetails
-  extends Readonly<Record<'results' | 'path' | 'missing' | 'clients', Map<string, number>>> {
+/** `sent` has bytes, `slow` the ms of slow responses, and the others numbers of requests. */
+const kinds = ['results', 'path', 'missing', 'failed', 'sent', 'slow', 'clients'] as const
+type Counts = Readonly<Record<(typeof kinds)[number], Map<string, number>>>
+
+/** Paths have no query. Each request is in one of `worked`, `missing` (status 404) and `path`. */
+export interface RequestDetails extends Counts {
   readonly statuses: Map<number, number>
+  /** By client, without the key `all`. */
+  readonly waits: Map<string, Waits>
   /** Successful GETs of visitors without a query. */
   readonly worked: Map<string, PageVisits>
   readonly pages: PageViews
@@ -97,6 +103,7 @@ const hostsMax = 5000
 const detailsMax = 50_000
 /** Anybody can pose as a check, so those of a host beyond this many in one report count as traffic. */
 const checksMax = 50
+const slowMs = 250
 
 export class TrafficCounter {
   readonly #options: TrafficCounterOptions
@@ -122,8 +129,14 @@ export class TrafficCounter {
     const status = hasHung ? hungStatus : departure ? leftStatus : (trace?.failedStatus ?? response.status)
     sums.requests++
     sums.bytes += bytes
-    if (trace?.waitedMs !== undefined) countWait(sums, trace.waitedMs)
+    const shortPath = path.slice(0, pathLengthMax)
+    if (bytes > 0) this.#add(details.sent, shortPath, bytes)
     let result = departure ? 'abandoned' : cacheResultOf(response)
+    if (trace?.waitedMs !== undefined) {
+      countWait(sums, trace.waitedMs)
+      countParts(details, client, trace, trace.origin !== undefined || result === 'function')
+      if (trace.waitedMs > slowMs) this.#add(details.slow, shortPath, trace.waitedMs)
+    }
     if (result === 'edge' && isRefusal(response, trace)) {
       result = 'blocked'
       sums.blocked++
@@ -139,6 +152,7 @@ export class TrafficCounter {
       // An error that is no failure, like that of a smoke test, is no good answer either.
       if (request !== undefined && (status < 500 || failure !== undefined))
         countSymptoms(details.symptoms, request, response, client, failure)
+      if (status >= 500) this.#add(details.failed, shortPath)
       if (status >= 500) sums.serverErrors++
       // RFC 9211: a cache that forwarded a request says `fwd`.
       else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++
@@ -150,7 +164,7 @@ export class TrafficCounter {
       countPageView(pages, host, client, request.fields, response)
       this.#detailCount += pages.size
     }
-    details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
+    addCount(details.statuses, status, 1)
     this.#add(details.results, result)
     this.#add(details.clients, client)
     if (trace?.failedStatus === undefined && isPage(response) && isPlainVisit(path, request)) {
@@ -160,7 +174,7 @@ export class TrafficCounter {
       const clients = visits.anonymousClients
       const isNew = clients.length < publicClientsMin && !clients.includes(client)
       if (isNew && status === 200 && isAnonymous(request!.fields, trace)) clients.push(client)
-    } else this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
+    } else this.#add(status === 404 ? details.missing : details.path, shortPath)
     // One large message would hold up both threads.
     if (sizeOf(details) >= detailsMax / 10) this.#finish(counts)
     else if (this.#detailCount > detailsMax || this.#hosts.size > hostsMax)
@@ -179,10 +193,10 @@ export class TrafficCounter {
     }
   }
 
-  #add(counts: Map<string, number>, key: string): void {
+  #add(counts: Map<string, number>, key: string, amount = 1): void {
     const before = counts.get(key)
     if (before === undefined) this.#detailCount++
-    counts.set(before === undefined ? detachedString(key) : key, (before ?? 0) + 1)
+    counts.set(before === undefined ? detachedString(key) : key, (before ?? 0) + amount)
   }
 
   #visitsOf(pages: RequestDetails['worked'], path: string): PageVisits {
@@ -207,11 +221,9 @@ export class TrafficCounter {
     if (payer === undefined) return undefined
     const details = {
       statuses: new Map(),
-      results: new Map(),
-      path: new Map(),
+      ...(Object.fromEntries(kinds.map(kind => [kind, new Map()])) as Counts),
       worked: new Map(),
-      missing: new Map(),
-      clients: new Map(),
+      waits: new Map(),
       pages: noPageViews(),
       symptoms: noSymptoms(),
       errors: 0,
@@ -231,6 +243,20 @@ export class TrafficCounter {
 function countWait(sums: TrafficReport['sums'], waitedMs: number): void {
   sums.waitedMs += waitedMs
   for (let i = 0; i < waitBoundsMs.length && waitedMs > waitBoundsMs[i]!; i++) sums.slowerThan[i]!++
+}
+
+function countParts(details: RequestDetails, client: string, trace: RequestTrace, hasOrigin: boolean): void {
+  const ms = trace.waitedMs!
+  if (ms <= 1 && !hasOrigin) return
+  const waits = details.waits.get(client) ?? details.waits.set(client, new Map()).get(client)!
+  if (ms > 1) addCount(waits, bucketOf(ms), 1)
+  if (!hasOrigin) return
+  const edgesMs = edgesMsOf(trace)
+  addCount(waits, 'origin', 1)
+  addCount(waits, 'origin-ms', Math.max(0, ms - (edgesMs ?? 0)))
+  if (edgesMs === undefined) return
+  addCount(waits, 'edges', 1)
+  addCount(waits, 'edges-ms', edgesMs)
 }
 
 /** Takes a response that came from no file, function or origin of the site. */
@@ -272,5 +298,23 @@ function failsVisitor({ status, fields }: IngressResponse, request: Parameters<O
   return fieldValue(request?.fields ?? [], 'user-agent') !== smokeTestAgent
 }
 
-const sizeOf = ({ results, path, worked, missing, clients, pages }: RequestDetails): number =>
-  results.size + path.size + worked.size + missing.size + clients.size + pages.size
+const sizeOf = ({
+  results,
+  path,
+  worked,
+  missing,
+  failed,
+  sent,
+  slow,
+  clients,
+  pages,
+}: RequestDetails): number =>
+  results.size +
+  path.size +
+  worked.size +
+  missing.size +
+  failed.size +
+  sent.size +
+  slow.size +
+  clients.size +
+  pages.size

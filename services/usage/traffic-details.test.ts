@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Work } from '../../base/work-in-steps.ts'
-import { emptyResponse, emptyTrace, type Field } from '../../edge/semantics/message.ts'
+import { emptyResponse, emptyTrace, type Field, type RequestTrace } from '../../edge/semantics/message.ts'
 import type { Usage } from './api/usage.ts'
 import { TrafficCounter } from './traffic-counter.ts'
 import { TrafficDetails } from './traffic-details.ts'
@@ -41,6 +41,11 @@ function counting() {
         counter.count('mysite', response, 0, client, target.split('?')[0]!, { method, target, fields }, trace)
       counter.report()
     },
+    answer(path: string, bytes: number, trace: Partial<RequestTrace> = {}, status = 200) {
+      const all = { ...emptyTrace(), ...trace }
+      counter.count('mysite', emptyResponse(status, []), bytes, '192.0.2.1', path, undefined, all)
+      counter.report()
+    },
     refer(host: string) {
       const fields: Field[] = [
         ['User-Agent', 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0'],
@@ -69,6 +74,7 @@ test('counts by hour, status, cache result and path, and names no path of a sing
     'status 404': 2,
     'hour 13': 8,
     'hour-errors 13': 2,
+    'hour-wait 13:00 all': 8,
     'result file': 6,
     'result miss': 2,
     'path /': 3,
@@ -81,6 +87,39 @@ test('counts by hour, status, cache result and path, and names no path of a sing
   assert.deepEqual(collected(), {})
   visit('/reset/token', 1)
   assert.equal(collected()['path /reset/token'], undefined, 'each day begins anew')
+})
+
+test('names a large or slow response at once, a failing path at its second error, and the parts of a wait', () => {
+  const { answer, collected } = counting()
+  answer('/film', 5_000_000)
+  answer('/reset/token', 20_000, { waitedMs: 512 }, 500)
+  answer('/report', 9, { waitedMs: 1024, origin: 'shield:192.0.2.9', originMs: 1000, remoteMs: 800 })
+  for (const _ of [1, 2]) answer('/boom', 0, {}, 502)
+  assert.deepEqual(
+    Object.fromEntries(
+      Object.entries(collected()).filter(([unit]) => /^(sent|slow|failed|hour-wait) /.test(unit)),
+    ),
+    {
+      'sent /film': 5_000_000,
+      'slow /report': 1024,
+      'failed /boom': 2,
+      'hour-wait 13:00 all': 5,
+      'hour-wait 13:00 36': 1,
+      'hour-wait 13:00 40': 1,
+      'hour-wait 13:00 origin': 1,
+      'hour-wait 13:00 origin-ms': 824,
+      'hour-wait 13:00 edges': 1,
+      'hour-wait 13:00 edges-ms': 200,
+    },
+  )
+})
+
+test('many large and slow paths add few rows, and do not hide a larger one', () => {
+  const { answer, collected } = counting()
+  for (let i = 0; i < 5000; i++) answer(`/${i}`, 2 ** 20, { waitedMs: 1000 })
+  answer('/film', 2 ** 30)
+  const units = Object.keys(collected()).filter(unit => /^(sent|slow) /.test(unit))
+  assert.deepEqual([units.length, units.includes('sent /film')], [40, true])
 })
 
 test('a page is public once three anonymous clients have got it with status 200', () => {

@@ -2,32 +2,32 @@
 // services/usage/api/usage.ts.
 //
 // Visitors choose the paths, so only frequent ones are stored (frequent-keys.ts). An address that is used once, such
-// as one with a token, never reaches the disk.
+// as one with a token, reaches the disk only if its response was large or slow.
 
 import { crc32 } from 'node:zlib'
 import type { Work } from '../../base/work-in-steps.ts'
 import { isPlainPath } from '../../edge/sites/smoke-test-paths.ts'
 import type { UsageLog } from './api/usage.ts'
+import { addCount, type Waits } from './api/waits.ts'
 import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
 import { publicClientsMin, type RequestDetails } from './traffic-counter.ts'
 
 const rules: KeyRules = { requestsMin: 2, namesPerDoubling: 20, unnamedMax: 500, sharedMax: 100_000 }
 /** A host is no secret, and most referrers of a small site send one visitor. */
 const referrerRules: KeyRules = { ...rules, requestsMin: 1 }
-const plainKinds = ['path', 'missing', 'referrer'] as const
+const pathKinds = ['path', 'missing', 'failed', 'sent', 'slow'] as const
+const plainKinds = [...pathKinds, 'referrer'] as const
 const hourMs = 3_600_000
 
 /** `clients` are short hashes of anonymous clients, and `isKnown` marks a file or a start page. */
 type Pages = FrequentKeys<{ clients: Set<number>; isKnown: boolean }>
 
-interface SiteCounts {
+interface SiteCounts extends Readonly<Record<(typeof plainKinds)[number], FrequentKeys>> {
   readonly statuses: Map<number, number>
   readonly results: Map<string, number>
-  readonly path: FrequentKeys
-  readonly missing: FrequentKeys
+  readonly waits: Waits
   /** The keys begin with the host. */
   readonly worked: Pages
-  readonly referrer: FrequentKeys
   errors: number
 }
 
@@ -40,6 +40,8 @@ export class TrafficDetails {
   readonly #sites = new Map<string, SiteCounts>()
   readonly #space: KeySpace = { rules, keys: 0 }
   readonly #referrerSpace: KeySpace = { rules: referrerRules, keys: 0 }
+  readonly #byteSpace: KeySpace = { rules: { ...rules, requestsMin: 2 ** 20 }, keys: 0 }
+  readonly #msSpace: KeySpace = { rules: { ...rules, requestsMin: 1000 }, keys: 0 }
   #day = 0
 
   constructor(usage: Pick<UsageLog, 'add' | 'onCollectInSteps'>, now: () => number, isOwnHost: IsOwnHost) {
@@ -54,13 +56,14 @@ export class TrafficDetails {
     const { statuses, results } = counts
     // This fixes the owner for whom the requests count, in case the name is sold before the next report.
     if (statuses.size === 0) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
-    for (const [status, count] of details.statuses) statuses.set(status, (statuses.get(status) ?? 0) + count)
-    for (const [result, count] of details.results) results.set(result, (results.get(result) ?? 0) + count)
+    for (const [status, count] of details.statuses) addCount(statuses, status, count)
+    for (const [result, count] of details.results) addCount(results, result, count)
     counts.errors += details.errors
     for (const [referrer, count] of details.pages.referrers)
       if (!this.#isOwnHost(site, referrer)) counts.referrer.add(referrer.replace(/^www\./, ''), count)
-    for (const kind of ['path', 'missing'] as const)
-      for (const [path, count] of details[kind]) counts[kind].add(path, count)
+    for (const kind of pathKinds) for (const [path, count] of details[kind]) counts[kind].add(path, count)
+    for (const waits of details.waits.values())
+      for (const [key, count] of waits) addCount(counts.waits, key, count)
     for (const [path, { requests, anonymousClients, isFile }] of details.worked) {
       counts.path.add(path, requests)
       const isKnown = isFile || path === '/'
@@ -83,6 +86,10 @@ export class TrafficDetails {
         results: new Map(),
         path: paths(),
         missing: paths(),
+        failed: paths(),
+        sent: new FrequentKeys(this.#byteSpace),
+        slow: new FrequentKeys(this.#msSpace),
+        waits: new Map(),
         worked: paths(),
         referrer: new FrequentKeys(this.#referrerSpace),
         errors: 0,
@@ -115,7 +122,10 @@ export class TrafficDetails {
     for (const [status, requests] of counts.statuses) {
       add(`status ${status}`, requests)
       add(`hour ${hour}`, requests)
+      addCount(counts.waits, 'all', requests)
     }
+    for (const [key, count] of counts.waits) add(`hour-wait ${`${hour}`.padStart(2, '0')}:00 ${key}`, count)
+    counts.waits.clear()
     if (counts.errors > 0) add(`hour-errors ${hour}`, counts.errors)
     counts.errors = 0
     for (const [result, requests] of counts.results) add(`result ${result}`, requests)

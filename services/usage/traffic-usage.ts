@@ -76,7 +76,8 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
     if (details === undefined || formerTenure !== undefined) return
     sinks.onDetails(site, details, host)
     sinks.details.add(site, details, parseAuthority(host).host)
-    for (const [client, count] of details.clients) sinks.countries.add(site, client, count)
+    for (const [client, count] of details.clients)
+      sinks.countries.add(site, client, count, details.waits.get(client))
     for (const [client, agents] of details.pages.visitors)
       for (const agent of agents) usage.addVisitor(site, sinks.hashVisitor(`${site} ${client} ${agent}`))
   }

@@ -13,7 +13,8 @@ test('the statistics have paths only for those who may read the logs, and no row
     read: () => units.map(unit => ({ service: 'traffic', site: 'shop', unit, amount: 2 })),
   })
   const ofSmokeTests = ['worked', 'shared', 'public', 'seen'].map(kind => `${kind} shop.inxt/s/a`)
-  const trafficDetails = reader(['status 200', 'path /s/a', 'missing /s/b', ...ofSmokeTests])
+  const ranked = ['sent', 'slow', 'failed'].map(kind => `${kind} /s/c`)
+  const trafficDetails = reader(['status 200', 'path /s/a', 'missing /s/b', ...ranked, ...ofSmokeTests])
   const granted = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
   const unitsFor = async (right: string) => {
     const require = async (_: string, action: string) =>
@@ -25,7 +26,7 @@ test('the statistics have paths only for those who may read the logs, and no row
     return [usage.map(({ unit }) => unit), hidesPaths]
   }
   assert.deepEqual(await unitsFor('logs'), [
-    ['requests', 'status 200', 'path /s/a', 'missing /s/b'],
+    ['requests', 'status 200', 'path /s/a', 'missing /s/b', ...ranked],
     undefined,
   ])
   assert.deepEqual(await unitsFor('statistics'), [['requests', 'status 200'], true])

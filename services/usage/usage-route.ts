@@ -8,7 +8,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { GrantCheck, Granted } from '../access/check-grant.ts'
 import type { SiteAccess } from '../access/site-access.ts'
-import { publisherApi } from '../publish/api/publisher.ts'
+import { publisherApi, type UsageResponse } from '../publish/api/publisher.ts'
 import type { UsageReader } from './api/usage.ts'
 import type { UsageStore } from './io/usage-store.ts'
 
@@ -19,6 +19,8 @@ export interface UsageRouteOptions {
   /** Resolves when the workers have reported what they have counted. */
   readonly collectUsage?: () => Promise<unknown>
   readonly geography?: EdgeGeography
+  /** Returns what the whole machine has sent, if it is measured and this account may know. */
+  readonly linkFor?: (account: string, days: number) => UsageResponse['link']
 }
 
 export interface EdgeGeography {
@@ -28,8 +30,8 @@ export interface EdgeGeography {
 }
 
 /** The details for smoke tests are in neither list, because they repeat the paths. */
-const plainUnits = /^(hour|hour-errors|status|result|referrer) /
-const pathUnits = /^(path|missing) /
+const plainUnits = /^(hour|hour-errors|status|result|referrer|wait|hour-wait) /
+const pathUnits = /^(path|missing|failed|sent|slow) /
 
 /** Any path may be a one-time or share link, so it is as secret as the request log. */
 export async function maySeePaths(
@@ -68,6 +70,7 @@ export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck
     return {
       usage: rows,
       visitors,
+      link: options.linkFor?.(caller.account, query.days),
       ...(hidesPaths && { hidesPaths }),
       ...(geography && geographyOf(geography, rows)),
     }

@@ -9,6 +9,7 @@ import { LRUCache } from 'lru-cache'
 import type { Random } from '../../base/random.ts'
 import { dayMs } from '../../base/time-units.ts'
 import type { UsageLog } from './api/usage.ts'
+import { addCount, type Waits } from './api/waits.ts'
 
 /** Visitors from a country on one day, before it is named. */
 const visitorsMin = 5
@@ -25,18 +26,20 @@ interface Entry {
   readonly site: string
   readonly country: string
   requests: number
+  readonly waits: Waits
   /** Undefined once enough visitors have been seen. */
   visitors: Set<string> | undefined
 }
 
 export interface CountryCount {
   /** `client` is the address or network that limits count a visitor under. */
-  add(site: string, client: string, requests?: number): void
+  add(site: string, client: string, requests?: number, waits?: Waits): void
 }
 
 /** `countryOf` returns two capital letters (ISO 3166-1), or undefined if the country is unknown. */
 export function countCountries(
   usage: Pick<UsageLog, 'add' | 'onCollect'>,
+  details: Pick<UsageLog, 'add'>,
   countryOf: (client: string) => string | undefined,
   now: () => number,
   random: Random,
@@ -58,9 +61,12 @@ export function countCountries(
   }
   usage.onCollect(() => {
     for (const entry of entries.values()) {
-      const { site, country, requests, visitors } = entry
+      const { site, country, requests, waits, visitors } = entry
       if (visitors !== undefined || requests === 0) continue
       usage.add({ service: 'traffic', site, unit: `requests-${country}`, amount: requests })
+      for (const [part, amount] of waits.set('all', requests))
+        details.add({ service: 'traffic', site, unit: `wait ${country} ${part}`, amount })
+      waits.clear()
       entry.requests = 0
     }
     const today = Math.floor(now() / dayMs)
@@ -71,7 +77,7 @@ export function countCountries(
     clients.clear()
   })
   return {
-    add(site, client, requests = 1) {
+    add(site, client, requests = 1, waits) {
       const found = clientOf(client)
       if (found === undefined) return
       const { country, id } = found
@@ -79,9 +85,10 @@ export function countCountries(
       let entry = entries.get(place)
       if (entry === undefined) {
         if (entries.size >= entriesMax) return
-        entries.set(place, (entry = { site, country, requests: 0, visitors: new Set() }))
+        entries.set(place, (entry = { site, country, requests: 0, waits: new Map(), visitors: new Set() }))
       }
       entry.requests += requests
+      for (const [part, amount] of waits ?? []) addCount(entry.waits, part, amount)
       if (entry.visitors?.add(id).size === visitorsMin) entry.visitors = undefined
     },
   }

@@ -11,6 +11,8 @@ import { prepareFolder } from '../../client/project/folder-request.ts'
 import { Project } from '../../client/project/project.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
+import { readRequests } from '../../client/request-log/read-requests.ts'
+import { readLogs } from '../../client/request-log/site-logs.ts'
 import { readStatistics } from '../../client/usage/site-statistics.ts'
 import { writeFiles } from '../frameworks/sample-project.ts'
 import { until } from '../harness/processes.ts'
@@ -78,7 +80,7 @@ describe('a Worker with placement', { skip: toolsMissing('bwrap') }, () => {
     await publishFolder(await project('unplaced', 'live', 'off'))
     const forged = Buffer.from('{"route":"{}","address":"192.0.2.1"}').toString('base64')
     const headers = { 'x-inxt-shield': `function ${forged}`, 'x-forwarded-for': '192.0.2.2', 'x-own': 'kept' }
-    const more = { headers, localAddress: '127.0.0.9' }
+    const more = { headers: { ...headers, 'x-inxt-request-id': 'forged' }, localAddress: '127.0.0.9' }
     const placed = await atAll('/a%20b?c', more)
     const unplaced = await until('all edges have the other site', 60_000, async () => {
       const pages = await atAll('/a%20b?c', { ...more, host: 'unplaced.inxt' })
@@ -87,7 +89,9 @@ describe('a Worker with placement', { skip: toolsMissing('bwrap') }, () => {
     assert.equal(new Set(unplaced.map(({ headers }) => headers['x-process'])).size, unplaced.length)
     for (const [i, { headers, body }] of placed.entries()) {
       const seen = JSON.parse(`${body}`)
-      assert.deepEqual(seen, JSON.parse(`${unplaced[i]!.body}`.replaceAll('unplaced.inxt', site)))
+      const expected = JSON.parse(`${unplaced[i]!.body}`.replaceAll('unplaced.inxt', site))
+      expected.fields['x-inxt-request-id'] = headers['x-inxt-request-id']
+      assert.deepEqual(seen, expected)
       assert.deepEqual(
         [headers['x-process'], headers['x-inxt-shield'], seen.cf.colo, seen.fields['cf-connecting-ip']],
         [home, undefined, shared.network.edges[i]!.address, '127.0.0.9'],
@@ -103,6 +107,17 @@ describe('a Worker with placement', { skip: toolsMissing('bwrap') }, () => {
     for (const page of await atAll('/file.txt')) assert.doesNotMatch(`${page.headers.via}`, /,/)
     for (const page of await atAll('/throw', { method: 'POST' }))
       assert.match(`${page.status} ${page.body}`, /^500 .*threw an error/s)
+  })
+
+  test('a failure has one id in the response, the request log and the output at the home edge', async () => {
+    const request = { network: shared.network, site: 'placed' }
+    for (const { headers } of await atAll('/throw')) {
+      const id = `${headers['x-inxt-request-id']}`
+      assert.equal((await readRequests({ ...request, id })).requests.length, 1)
+      await until('the output has the id', 60_000, async () =>
+        (await readLogs(request)).find(({ requestId }) => requestId === id),
+      )
+    }
   })
 
   test('streams in both directions, and holds WebSockets', async () => {

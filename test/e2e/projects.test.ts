@@ -191,7 +191,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     const { cid: root } = await previewFolder(broken)
     await assert.rejects(switchVersion({ ...broken, root }), { code: 'publish/broken' })
     assert.equal(await read('http://cafe.inxt/'), '200 one')
-    assert.match(await succeed('logs cafe'), /GET \/ (\w{8}) +5%\n.*GET \/ \1 +Error: no database/s)
+    assert.match(await succeed('logs cafe'), /GET \/ (\w{16}) +5%\n.*GET \/ \1 +Error: no database/s)
     await using session = await openSession(broken, 'cafe')
     const authorization = await signGrant(session.account.wallet, 'cafe', root)
     await assert.rejects(

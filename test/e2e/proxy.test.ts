@@ -7,9 +7,11 @@ import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import type { ListedBan } from '../../client/rules/bans.ts'
+import type { SiteStatistics } from '../../client/usage/site-statistics.ts'
 import { startInxt } from '../harness/launcher.ts'
 import { freePorts } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
@@ -394,6 +396,59 @@ describe('a site that is nothing but its origin', () => {
     assert.match(stdout, new RegExp(`miss .* origin=${origin} +originMs=`))
     assert.match(stdout, /reason="No cached copy/)
     assert.match(stdout, /inxt rule add front block --address 127\.[\d.]+ --expires 1d/)
+  })
+
+  test('has statistics and a log that name a slow page, a large file and the traffic of the shield', async t => {
+    const film = Buffer.alloc(3 * 2 ** 20)
+    const app = createServer(({ url }, to) => {
+      to.writeHead(url === '/boom' ? 500 : 200, {
+        'Cache-Control': 'max-age=3600',
+        'Content-Type': 'video/mp4',
+      })
+      // The delay is what the statistics must find. A busy machine only lengthens it.
+      if (url!.startsWith('/report')) realClock.after(1100, () => to.end('late'))
+      else to.end(url!.startsWith('/film') ? film : 'ok')
+    })
+    t.after(() => app.close().closeAllConnections())
+    await once(app.listen(0, '127.0.0.1'), 'listening')
+    const url = `http://127.0.0.1:${(app.address() as AddressInfo).port}`
+    const rules = join(shared.folder, 'shielded.json')
+    await writeFile(rules, JSON.stringify({ origins: { [url]: { shield: true } } }))
+    await json('proxy', 'causes', url)
+    await json('proxy', 'causes', '--rules', rules)
+    const { edges } = shared.network
+    const atAll = (path: string) =>
+      Promise.all(
+        edges.map(({ address, httpPort: port }) => loadPage({ address, port, host: 'causes.inxt', path })),
+      )
+    let round = 0
+    await until('the shield has sent the film to another edge', 120_000, async () => {
+      await atAll(`/film?${round++}`)
+      const found: SiteStatistics = await json('stats', 'causes')
+      return found.edges.find(({ edgeBytes }) => edgeBytes >= film.length)
+    })
+    for (const path of ['/boom', '/boom']) await atAll(path)
+    const [late] = await atAll('/report')
+
+    const text = outputOf(await run('stats', 'causes'))
+    assert.match(
+      text,
+      /median +95th percentile +between edges +origin or function\n(.*\n)*.*:00 +\d+( +[\d,]+ ms){4}/,
+    )
+    assert.match(text, /total wait\n(.*\n)* +\/report .*5xx\n +\/boom .*to visitors\n +\/film +\d+ MiB/s)
+    assert.match(
+      outputOf(await run('stats')),
+      /slowest\n +causes +\d+ MiB +[\d.]+ MiB +\/film +\/\w+\n.*interface/s,
+    )
+
+    const search = ['logs', 'causes', '--requests', '--slower', '1000ms', '--path', '/rep*']
+    const { requests } = await json(...search, '--edge', edges[0]!.address)
+    const id = late!.headers['x-inxt-request-id']
+    assert.deepEqual(
+      requests.map((line: { id?: string }) => line.id),
+      [id],
+    )
+    assert.match((await run(...search, '--edge', '192.0.2.1')).stderr, /not the address of an edge/)
   })
 
   test('gets plain headers through a tunnel to a Unix socket, where a form waits for a restart', async t => {

@@ -24,12 +24,13 @@ import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { printCountrySource } from '../usage/country-source.ts'
 import { requestText, summaryLines } from './request-lines.ts'
 
-interface LogOptions
-  extends AccountOptions,
-    Pick<RequestQuery, 'id' | 'client' | 'status' | 'path' | 'limit'> {
+const filters = ['id', 'client', 'status', 'path', 'country', 'edge', 'limit'] as const
+
+interface LogOptions extends AccountOptions, Pick<RequestQuery, (typeof filters)[number]> {
   /** Ages in ms. */
   readonly since?: number
   readonly until?: number
+  readonly slower?: number
   readonly export?: ExportFormat
   readonly json: boolean
   readonly follow: boolean
@@ -38,7 +39,12 @@ interface LogOptions
   readonly isApplication?: boolean
 }
 
-const searchFlags = ['export', 'since', 'until', 'id', 'client', 'status', 'path', 'limit'] as const
+const searchFlags = ['export', 'since', 'until', 'slower', ...filters] as const
+
+function queryOf({ since, until, slower, fullAddresses, ...options }: LogOptions): RequestQuery {
+  const given = Object.fromEntries(filters.map(flag => [flag, options[flag]]))
+  return { ...given, sinceMs: since, untilMs: until, slowerThanMs: slower, fullAddresses }
+}
 
 /** Runs until a signal arrives with `follow`, or with `requests` and no search. */
 export async function logs(typed: string | undefined, options: LogOptions): Promise<void> {
@@ -82,28 +88,26 @@ function showRequests(request: SiteRequest, options: LogOptions): Promise<void> 
 }
 
 async function showPastRequests(request: SiteRequest, options: LogOptions): Promise<void> {
-  const { since, until, id, client, status, path, limit, fullAddresses } = options
-  const query = { sinceMs: since, untilMs: until, id, client, status, path, limit, fullAddresses }
-  const past = await readRequests({ ...request, ...query })
+  const past = await readRequests({ ...request, ...queryOf(options) })
   if (options.json) return printJson(past)
   past.requests.forEach(printer<RequestLogLine>(options, line => ['', requestText(line)]))
   const terminal = createTerminal()
   if (past.total === 0) terminal.line(`The log of ${past.site} has no matching request.`)
-  else if (id !== undefined) return
+  else if (options.id !== undefined) return
   else {
     const flags = (['network', 'data'] as const).flatMap(flag =>
       options[flag] ? [`--${flag}`, options[flag]] : [],
     )
     for (const line of summaryLines(past, typedLine(flags))) terminal.line(line)
   }
+  terminal.line(terminal.paint('dim', 'Removing a server removes its part of the log.'))
   if (past.requests.some(({ country }) => country !== undefined)) await printCountrySource(request.network)
   for (const note of past.notes) printWarning(printableText(note))
 }
 
 /** Standard output has only the file. Exits with 1 if an edge stores no requests. */
 async function writeExport(request: SiteRequest, options: LogOptions, format: ExportFormat): Promise<void> {
-  const { since, until, id, client, status, path, fullAddresses } = options
-  const query = { sinceMs: since, untilMs: until, id, client, status, path, fullAddresses }
+  const query = queryOf(options)
   const write = (text: string) => process.stdout.write(text) || once(process.stdout, 'drain')
   const { lines, isComplete, notes, edges } = await exportRequests({ ...request, ...query, format, write })
   const beginsAt = Math.max(0, ...edges.map(edge => edge.beginsAt ?? 0))

@@ -11,7 +11,7 @@ const topShown = 5
 /** Details follow the columns as `name=value`, quoted as in logfmt. */
 export function requestText(line: LoggedRequest): string {
   const { client, status, cache, ms, bytes, method, url } = line
-  const { count, country, rule, origin, originMs, id, reason, referrer, agent } = line
+  const { count, country, rule, origin, originMs, edgesMs, id, reason, referrer, agent } = line
   const totalMs = line.totalMs === ms ? undefined : line.totalMs
   const size = bytes === null ? '-' : sizeText(bytes)
   const columns = [
@@ -27,6 +27,7 @@ export function requestText(line: LoggedRequest): string {
     rule,
     origin,
     originMs,
+    edgesMs,
     totalMs,
     id,
     reason,

@@ -3,18 +3,23 @@
 import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { shareText } from '../../../base/text/share-text.ts'
-import { siteLabel } from '../../../client/project/read-project.ts'
+import { readProject, siteLabel } from '../../../client/project/read-project.ts'
+import { listSites } from '../../../client/team/team-requests.ts'
 import type { CountryTraffic } from '../../../client/usage/country-traffic.ts'
 import { requireDays } from '../../../client/usage/edge-figures.ts'
 import {
   type DayStatistics,
-  type Referrer,
   readStatistics,
   type SiteStatistics,
   statisticsDaysMax,
   type Traffic,
-  type TrafficDetails,
 } from '../../../client/usage/site-statistics.ts'
+import {
+  causeTables,
+  type StatisticsTable,
+  serverTable,
+  siteTable,
+} from '../../../client/usage/statistics-tables.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../../terminal.ts'
@@ -30,43 +35,49 @@ export async function stats(
 ): Promise<void> {
   const { days, details } = options
   requireDays(days, statisticsDaysMax, '--days')
-  const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
+  const isOverview = typed.length === 0 && (await readProject()).name === undefined
+  const named = isOverview ? [] : await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
   const request = await requestFor(options)
-  const all = await readStatistics({ ...request, sites: names, days, details })
-  const isOne = names.length === 1
+  const own = isOverview ? (await listSites(request)).filter(({ expiresAt }) => expiresAt > Date.now()) : []
+  const sites = [...named, ...own.map(({ name }) => name)]
+  const all = await readStatistics({ ...request, sites, days, details: details || !options.json })
+  const isOne = named.length === 1
   if (options.json) return printJson(isOne ? all[0]! : all)
   const terminal = createTerminal()
+  if (isOverview) return printTables(terminal, [siteTable(all), serverTable(all)])
   for (const found of all) {
     if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
-    print(terminal, found)
-    if (found.details !== undefined) printDetails(terminal, found.details, found.referrers)
+    print(terminal, found, details)
+    if (details) printTables(terminal, detailTables(found))
   }
   const counts = all.flatMap(found => found.days.flatMap(({ countries }) => Object.keys(countries)))
   if (counts.length > 0) await printCountrySource(request.network)
 }
 
-function printDetails(terminal: Terminal, details: TrafficDetails, referrers: readonly Referrer[]): void {
-  const hours = details.hours.slice(-24).map(({ at, requests }) => ({ value: timeText(at), requests }))
-  const lists = {
-    hour: hours,
-    status: details.statuses,
-    'cache result': details.cacheResults,
-    path: details.paths.slice(0, rowsShown),
-    'not found': details.missingPaths.slice(0, rowsShown),
-  }
-  for (const [title, rows] of Object.entries(lists).filter(([, rows]) => rows.length > 0)) {
-    terminal.table(
-      [title, 'requests'],
-      rows.map(({ value, requests }) => [value, numberText(requests)]),
-    )
+function printTables(terminal: Terminal, tables: readonly StatisticsTable[]): void {
+  for (const [, heads, rows, note] of tables.filter(([, , rows]) => rows.length > 0)) {
     terminal.line()
+    terminal.table(heads, rows)
+    for (const line of note?.split('\n') ?? []) terminal.line(`  ${terminal.paint('dim', line)}`)
   }
-  if (referrers.length === 0) return
-  terminal.table(
-    ['referrer', 'page views'],
-    referrers.slice(0, rowsShown).map(({ host, pageViews }) => [host, numberText(pageViews)]),
-  )
-  terminal.line()
+}
+
+function detailTables({ details, referrers }: SiteStatistics): StatisticsTable[] {
+  const lists = {
+    hour: details!.hours.slice(-24).map(({ at, requests }) => ({ value: timeText(at), requests })),
+    status: details!.statuses,
+    'cache result': details!.cacheResults,
+    path: details!.paths.slice(0, rowsShown),
+    'not found': details!.missingPaths.slice(0, rowsShown),
+    referrer: referrers
+      .slice(0, rowsShown)
+      .map(({ host, pageViews }) => ({ value: host, requests: pageViews })),
+  }
+  return Object.entries(lists).map(([title, rows]) => [
+    title,
+    [title, title === 'referrer' ? 'page views' : 'requests'],
+    rows.map(({ value, requests }) => [value, numberText(requests)]),
+  ])
 }
 
 function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void {
@@ -88,8 +99,8 @@ function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void
   terminal.line(`  ${terminal.paint('dim', method)}\n`)
 }
 
-function print(terminal: Terminal, statistics: SiteStatistics): void {
-  const { name, days, edges, countries, missingEdges, notes, services, details } = statistics
+function print(terminal: Terminal, statistics: SiteStatistics, isDetailed: boolean): void {
+  const { name, days, edges, countries, missingEdges, notes, services } = statistics
   const busiest = Math.max(...days.map(({ requests }) => requests))
   terminal.line()
   if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
@@ -112,7 +123,8 @@ function print(terminal: Terminal, statistics: SiteStatistics): void {
       ['edge', ...columns],
       edges.map(edge => [edge.address, ...cells(edge)]),
     )
-    printCountries(terminal, countries, details === undefined ? rowsShown : countries.length)
+    printCountries(terminal, countries, isDetailed ? countries.length : rowsShown)
+    printTables(terminal, causeTables(statistics, isDetailed ? rowsShown : 5))
   }
   if (services.length > 0) {
     terminal.line()

@@ -37,21 +37,22 @@ const linesMax = 1000
 const linesStep = 50
 
 export function PastRequests({ name, tools }: { readonly name: string; readonly tools: ComponentChildren }) {
-  const [values, setValues] = useState<FormValues>({ minutes: '60' })
+  const [values, setValues] = useState<FormValues>(history.state?.filters ?? { minutes: '60' })
+  const kept = (name: string) => ({ name, value: values[name] ?? '' })
   const typed = (field: string) => values[field]?.trim() || undefined
   const id = typed('request')
-  const client = typed('client')
-  const status = typed('status')
-  const path = typed('path')
+  const [client, status, path, country, edge] = ['client', 'status', 'path', 'country', 'edge'].map(typed)
+  const slowerThanMs = Number(typed('slower')) || undefined
   // An id names one request, which a forgotten filter would hide.
   const sinceMs = Number(values['minutes']) * 60_000 || undefined
-  const terms = id ? { id } : { client, status, path, sinceMs }
+  const terms = id ? { id } : { client, status, path, country, edge, slowerThanMs, sinceMs }
   const searched = { site: name, ...terms, fullAddresses: 'full' in values }
   const input = { ...searched, sinceMs: id ? undefined : (sinceMs ?? wholeLogMs), limit: linesMax }
   const reading = useOperation('site.readRequests', input, { signs: true, isKept: false })
   const found = reading.result
   const search = submitting(given => {
     setValues(given)
+    history.replaceState({ filters: given }, '')
     reading.reload()
   })
   return (
@@ -59,21 +60,24 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
       <Card
         class="wide"
         title="Logs"
-        note="Requests at all edges. An error page shows its request id."
+        note="Requests at all edges, except removed ones. An error page shows its request id."
         tools={tools}
       >
         <form class="filters" onSubmit={search}>
           <div class="fields">
-            <Field label="Period" name="minutes" choices={Object.entries(periods)} value={60} />
-            <Field label="Status" name="status" placeholder="404 or 5xx" />
-            <Field label="Path begins with" name="path" />
-            <Field label="Client" name="client" placeholder="IP or network" />
-            <Field label="Request id" name="request" />
+            <Field label="Period" {...kept('minutes')} choices={Object.entries(periods)} />
+            <Field label="Status" {...kept('status')} placeholder="404 or 5xx" />
+            <Field label="Path begins with" {...kept('path')} />
+            <Field label="Client" {...kept('client')} placeholder="IP or network" />
+            <Field label="Country" {...kept('country')} placeholder="BR" />
+            <Field label="Edge" {...kept('edge')} placeholder="IP address" />
+            <Field label="Slower than (ms)" {...kept('slower')} type="number" />
+            <Field label="Request id" {...kept('request')} />
           </div>
           <button type="submit" class="main">
             Search
           </button>
-          <Check name="full" label="Show full addresses" />
+          <Check name="full" label="Show full addresses" isOn={'full' in values} />
         </form>
         <Read of={reading} what="requests">
           {({ notes, requests: [first] }) =>

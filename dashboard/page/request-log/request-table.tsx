@@ -57,7 +57,7 @@ export function RequestTable({
 }
 
 export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
-  const { at, bytes, originMs, totalMs } = line
+  const { at, bytes, originMs, edgesMs, totalMs } = line
   const facts = {
     Time: `${dayText(at)} ${clockText(at)}`,
     Request: `${line.method} ${line.url}`,
@@ -72,6 +72,7 @@ export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
     Cache: line.cache,
     Origin: line.origin,
     'Wait for the origin': originMs && msText(originMs),
+    'Between edges': edgesMs && msText(edgesMs),
     'First byte': msText(line.ms),
     'Last byte': totalMs && msText(totalMs),
     Size: bytes !== null && sizeText(bytes),

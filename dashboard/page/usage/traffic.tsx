@@ -4,12 +4,13 @@ import { useState } from 'preact/hooks'
 import { sizeText } from '../../../base/bytes.ts'
 import { shareText } from '../../../base/text/share-text.ts'
 import type { RequestsBy, SiteStatistics, Traffic as Sums } from '../../../client/usage/site-statistics.ts'
+import { causeTables } from '../../../client/usage/statistics-tables.ts'
 import { Chart } from '../controls/chart.tsx'
-import { Card, Choice } from '../controls/layout.tsx'
+import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
 import { Empty, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { numberText } from '../format-text.ts'
+import { numberText, sentenceText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { Countries } from './countries.tsx'
@@ -63,6 +64,7 @@ export function Traffic({ site: { name } }: SiteProps) {
         <>
           <Visitors statistics={traffic.result} />
           <Countries statistics={traffic.result} />
+          <Causes statistics={traffic.result} />
           <Breakdowns statistics={traffic.result} />
         </>
       )}
@@ -106,7 +108,11 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
               ['Visitors', numberText(sumOf(statistics, 'visitors')), 'sum of the days'],
               ['Requests', numberText(sum('requests'))],
               ['Sent', sizeText(sum('bytes'))],
-              ['From the edge', shareText(sum('cacheHits'), admitted), 'stored or cached there'],
+              [
+                'From the edge',
+                shareText(sum('cacheHits'), admitted),
+                'files, cache hits and its own answers',
+              ],
               ['Blocked', numberText(sum('blocked')), 'by a rule or a limit'],
               [
                 'Errors',
@@ -130,14 +136,33 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
   )
 }
 
-function Breakdowns({ statistics: { details, edges } }: { readonly statistics: SiteStatistics }) {
+function Causes({ statistics }: { readonly statistics: SiteStatistics }) {
+  return causeTables(statistics, 10).map(([title, heads, rows, note]) => (
+    <Card key={title} class="wide" title={title} note={note}>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboards scroll the table */}
+      <div class="result" tabIndex={0}>
+        <Table heads={heads.map(sentenceText)}>
+          {rows.map(cells => (
+            <tr key={cells[0]}>
+              {cells.map((cell, i) => (
+                <td key={i}>{cell}</td>
+              ))}
+            </tr>
+          ))}
+        </Table>
+      </div>
+    </Card>
+  ))
+}
+
+function Breakdowns({ statistics: { details } }: { readonly statistics: SiteStatistics }) {
   const card = (
     title: string,
     rows: readonly RequestsBy[] = [],
     none = 'None so far.',
     noteOf?: (value: string) => string | undefined,
   ) => (
-    <Card title={title} class={title === 'Edges' ? 'wide' : ''}>
+    <Card title={title}>
       <Shares
         none={none}
         rows={rows.map(({ value, requests }) => ({
@@ -149,9 +174,6 @@ function Breakdowns({ statistics: { details, edges } }: { readonly statistics: S
       />
     </Card>
   )
-  const byEdge = edges
-    .map(({ address, requests }) => ({ value: address, requests }))
-    .sort((a, b) => b.requests - a.requests)
   const rare = 'A path is listed after two requests on a day.'
   return (
     <>
@@ -159,7 +181,6 @@ function Breakdowns({ statistics: { details, edges } }: { readonly statistics: S
       {card('Not found', details?.missingPaths, rare)}
       {card('Status', details?.statuses, undefined, status => statusClasses[Number(status[0])])}
       {card('Cache result', details?.cacheResults, undefined, result => cacheResults.get(result))}
-      {card('Edges', byEdge)}
     </>
   )
 }

@@ -18,7 +18,8 @@ const number = v.optional(whole(1, 1e12))
 
 const search = {
   site,
-  ...v.entriesFromList(['id', 'client', 'status', 'path'], word),
+  ...v.entriesFromList(['id', 'client', 'status', 'path', 'country', 'edge'], word),
+  slowerThanMs: number,
   sinceMs: number,
   fullAddresses: flag,
 }

@@ -6,6 +6,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { FunctionVersion } from '../../../edge/dependencies.ts'
 import { createOrigin, type OriginClient } from '../../../edge/io/origin/origin-client.ts'
+import { requestIdOf } from '../../../edge/io/request-id.ts'
 import type {
   Origin,
   OriginAnswer,
@@ -23,7 +24,7 @@ import { isStorageFailure, storageFailure } from '../../key-value/api/storage-fa
 import type { Lease } from '../process-supervisor.ts'
 import { requestProperties } from '../request-properties.ts'
 import type { RouteTable } from '../route-table.ts'
-import { errorField, routeField, visitField } from '../runtime-fields.ts'
+import { errorField, idField, routeField, visitField } from '../runtime-fields.ts'
 import { callField, type SiteCalls, withCallFields } from '../site-calls.ts'
 import { visitToken } from '../visit-token.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
@@ -123,13 +124,14 @@ export class FunctionRequests {
     const call = calls?.find(label, request.fields)
     const mustStay = isOnlyHere || request.nearEdge !== undefined
     const callFields = call?.fields ?? request.callFields
+    const id = request.trace && requestIdOf(request.trace)
     // A call of the caller's own version may be for one that the host no longer names.
     const home =
       table?.isPlaced && !mustStay && !call?.isOwn && (await shieldOf?.(label, '', true, 'function'))
     if (home) {
       const outcome = await runAtHome(
         home,
-        { ...site, route, callFields, ...this.#nearEdgeOf(request) },
+        { ...site, route, callFields, id, ...this.#nearEdgeOf(request) },
         request,
       )
       if (!('unsent' in outcome)) return outcome
@@ -138,6 +140,7 @@ export class FunctionRequests {
     if (table?.isPlaced && !site.isPreview) use({ site: label, unit: 'placed', amount: 1 })
     if (request.nearEdge && !site.isPreview) use({ site: label, unit: 'moved', amount: 1 })
     const own = this.#fieldsOf(request, route)
+    if (id !== undefined) own.push([idField, id])
     if (request.visit) own.push([visitField, visitToken(this.#sources.visitKey, site, request.visit)])
     const fields = callFields === undefined ? own : withCallFields(own, callFields)
     const delaysBefore = storeDelays()
@@ -227,6 +230,7 @@ const ownFields = new Set([
   callField,
   depthField,
   visitField,
+  idField,
 ])
 const isOwnField = memoized(name => ownFields.has(name.toLowerCase()))
 const isOwnOrHostField = memoized(name => isOwnField(name) || /^(x-forwarded-)?host$/i.test(name))

@@ -1,10 +1,12 @@
 // Names the request in each line that a function prints. The runtime prints the lines of all requests to one pipe, so
 // a module in the process puts the name before the text, and the edge takes it off again.
 
+import { idField } from '../runtime-fields.ts'
+
 export interface NamedRequest {
   /** Method and path, or a cron expression. The query string is omitted because it may be confidential. */
   readonly request: string
-  /** Distinguishes the log lines of two requests for the same path. */
+  /** The id in the request log. Schedules and calls between functions get their own. */
   readonly requestId: string
 }
 
@@ -23,7 +25,7 @@ function describe(request) {
 }
 export const currentRequest = () => current.getStore() && describe(current.getStore().request)
 function nameOf(request) {
-  const id = crypto.randomUUID().slice(0, 8)
+  const id = request.headers.get('${idField}') ?? crypto.randomUUID().replaceAll('-', '').slice(-16)
   // The first argument of console.log is a format, in which % has a meaning. No path has < or >.
   return '${mark}' + id + describe(request).replaceAll('%', '<') + '>'
 }
@@ -44,7 +46,7 @@ export function withNamesFlag(flags: readonly string[]): string[] {
   return [...flags.filter(flag => !/^(no_)?nodejs_als$/.test(flag)), 'nodejs_als']
 }
 
-const namePattern = new RegExp(`^${mark}([0-9a-f]{8})([^>]{1,${lengthMax}})>`)
+const namePattern = new RegExp(`^${mark}([0-9a-f]{16})([^>]{1,${lengthMax}})>`)
 
 export function splitName(line: string): { readonly text: string } & Partial<NamedRequest> {
   const [name, requestId, request] = namePattern.exec(line) ?? []

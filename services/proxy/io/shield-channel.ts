@@ -6,13 +6,14 @@
 import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import { type StreamRequest, StreamServer } from '../../../edge/io/serve-stream.ts'
+import { remoteTimeField } from '../../../edge/proxy/origin-messages.ts'
 import { isPlaced } from '../../../edge/proxy/placement.ts'
 import { isForRelay } from '../../../edge/proxy/shield.ts'
 import {
-  type Answer,
   emptyResponse,
   fieldValue,
   type Handler,
+  type IngressResponse,
   isNamed,
 } from '../../../edge/semantics/message.ts'
 import type { Caller } from '../../../overlay/io/peer-channel.ts'
@@ -40,7 +41,7 @@ export function serveAsShield(
   })
 
   /** The other edge has applied the rules of access, so it must be one that the site trusts. */
-  function answer(request: StreamRequest, from: Caller, handler: Handler): Answer {
+  async function answer(request: StreamRequest, from: Caller, handler: Handler): Promise<IngressResponse> {
     const { sites } = host
     const { method, fields } = request
     const label = sites.labelOf((fieldValue(fields, 'host') ?? '').replace(/:\d+$/, ''))
@@ -50,7 +51,8 @@ export function serveAsShield(
       return emptyResponse(403, [])
     if (!purges.hasAll(label, fieldValue(fields, purgesField) ?? '')) return emptyResponse(409, [])
     const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
-    return handler({
+    const beganAt = host.clock.now()
+    const response = await handler({
       ...request,
       fields: fields.filter(([name]) => !isNamed(name, purgesField)),
       secure: fieldValue(fields, 'x-forwarded-proto') === 'https',
@@ -58,5 +60,18 @@ export function serveAsShield(
       isForFiles: true,
       isFromEdge: true,
     })
+    const sent = response.fields.filter(([name]) => !isNamed(name, remoteTimeField))
+    sent.push([remoteTimeField, (host.clock.now() - beganAt).toFixed(1)])
+    const count = ({ length: amount }: { length: number }): void =>
+      host.usage.add({ service: 'traffic', site: label, unit: 'edge-bytes', amount })
+    async function* counted<Part extends { length: number }>(parts: AsyncIterable<Part>) {
+      for await (const part of parts) {
+        count(part)
+        yield part
+      }
+    }
+    const { body } = response
+    if (body instanceof Uint8Array) count(body)
+    return { ...response, fields: sent, body: body instanceof Uint8Array ? body : body && counted(body) }
   }
 }

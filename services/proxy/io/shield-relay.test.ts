@@ -40,7 +40,10 @@ async function relayed(t: TestContext, answer: RequestListener, setup: Setup = {
   const site = { origin: url, settings: { shield: true }, ...setup.site }
   const shield = await startEdge(t, { ...site, ...setup.atShield })
   let service!: ChannelService
+  const sent = { bytes: 0 }
   const host = {
+    clock: { now: Date.now },
+    usage: { add: ({ amount }: { amount: number }) => (sent.bytes += amount) },
     log: { error: assert.fail },
     sites: { labelOf: () => 'shop', trustedEdgesOf: () => [{ peer: 'edge' }] },
     peers: { channel: { listen: (_: string, given: ChannelService) => (service = given) } },
@@ -66,7 +69,7 @@ async function relayed(t: TestContext, answer: RequestListener, setup: Setup = {
   const edge = await startEdge(t, { ...site, otherEdges: { shieldOf } })
   const post = (body: string, headers = {}) => edge.send('/form', { method: 'POST', body, headers })
   const proxiesPassed = () => seen.map(({ headersDistinct }) => headersDistinct['cdn-loop']!.length)
-  return { edge, shield, server, seen, streams, clients, post, proxiesPassed }
+  return { edge, shield, server, seen, streams, clients, post, proxiesPassed, sent }
 }
 
 const large = randomBytes(8 * heldBytesMax).toString('hex')
@@ -84,6 +87,12 @@ test('the origin gets bodies of any size, and the address and host of the visito
   for (const body of ['', 'a=b', large])
     for (const framing of [{}, chunked]) assert.ok((await post(body, framing)).text === body)
   assert.deepEqual(proxiesPassed(), Array(7).fill(2))
+})
+
+test('the shield counts the bodies that it sends, and its time does not reach the visitor', async t => {
+  const { post, sent } = await relayed(t, echo)
+  for (const body of ['a=b', large]) assert.equal((await post(body)).headers['x-inxt-took'], undefined)
+  assert.equal(sent.bytes, 3 + large.length)
 })
 
 test('a visitor cannot make the shield decline by naming a purge', async t => {

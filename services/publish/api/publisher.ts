@@ -218,6 +218,12 @@ export const publisherApi = defineRoutes({
         v.optional(recordOf(v.string(), nonNegative)),
         'The median round trip to each measured country of `usage`, over all sites.',
       ),
+      link: about(
+        v.optional(
+          v.object({ bytes: nonNegative, monthBytes: nonNegative, allowanceBytes: v.optional(nonNegative) }),
+        ),
+        'What the network interface sent in these days and this month, for members who see all sites.',
+      ),
       place: about(
         v.optional(v.object({ latitude: degrees(90), longitude: degrees(180) })),
         'The place of the edge, if it is known.',
@@ -248,7 +254,7 @@ export const publisherApi = defineRoutes({
             v.optional(v.string()),
             'The method and the path of the request that printed the line.',
           ),
-          requestId: about(v.optional(v.string()), 'All lines of one request have the same id.'),
+          requestId: about(v.optional(v.string()), 'The id of that request in the request log.'),
         }),
       ),
     }),

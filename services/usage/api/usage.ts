@@ -15,6 +15,7 @@ export const usageUnits = {
   traffic: {
     requests: 'responses of the site, errors included',
     bytes: 'bytes of bodies that were sent to visitors',
+    'edge-bytes': 'bytes of bodies that were sent to other edges, as their shield or home edge',
     checks: 'those of `requests` that have the User-Agent of a check of INXT; statistics leave them out',
     'check-bytes': 'their part of `bytes`',
     'cache-hits': 'responses that needed no other edge and no origin, except blocked ones',
@@ -54,7 +55,8 @@ export const usageUnits = {
  * Retention of traffic details, which are stored separately. Their units are `hour 13`, `hour-errors 13`, `status 404`,
  * `result hit`, `referrer example.org`, `path /about`, and `missing /old` for a path with status 404. For smoke tests,
  * `public HOST/about` counts the GETs of a page that several anonymous visitors have got, and `seen HOST/about` those
- * of any other file or start page.
+ * of any other file or start page. `sent /about` has bytes, `failed /about` server errors, and `slow /about` the ms of
+ * slow responses. `hour-wait 13:00 KEY` and `wait BR KEY` have the keys of waits.ts for an hour and a country.
  */
 export const detailDaysMax = 31
 
