@@ -11,6 +11,7 @@
 // signed that could cost more.
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
+import { backoffDelayMs } from '../../../base/backoff.ts'
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
@@ -91,11 +92,11 @@ export interface Wallet extends Reader {
 /** Covers the retry of an interrupted command on the same day. An identical payment a month later is a new one. */
 const rememberedMs = 12 * 3_600_000
 /**
- * Another process with the same key can use the nonce first. One of the two always succeeds, so the other one fails at
- * most as often as the first one has transactions to send.
+ * Another process with the same key can use the nonce first. An endpoint could pretend that, and send all that was
+ * signed. Only the edges of a team are trusted, so only there an attempt that lost to another one does not count.
  */
 const attemptsMax = 10
-const retryMs = 20
+const retryMs = { first: 40, max: 2000 }
 
 async function signerOf(key: WalletKey | KeySigner): Promise<KeySigner> {
   if ('signMessage' in key) return key
@@ -224,7 +225,8 @@ class Sender {
   async #sendWithRetry(call: Call, purpose: string): Promise<Submission> {
     const { rpc } = this.#options
     let nonceMin = 0
-    for (let attempt = 1; ; attempt++) {
+    let earlierNonce = Number.POSITIVE_INFINITY
+    for (let attempt = 0, counted = 0; ; attempt++) {
       const { transaction, costMax } = await this.#sign(call, purpose, nonceMin)
       await this.#sent?.add(transaction)
       const answer = isPrivateNetwork(this.#options)
@@ -238,10 +240,13 @@ class Sender {
       }
       await this.#sent?.remove(transaction)
       const isTaken = /nonce|underpriced/i.test(answer.refusal.message)
-      if (!isTaken || attempt === attemptsMax) throw faultOf(answer.refusal, rpc.host, transaction.from)
+      if (!isPrivateNetwork(this.#options) || transaction.nonce <= earlierNonce) counted++
+      if (!isTaken || counted === attemptsMax) throw faultOf(answer.refusal, rpc.host, transaction.from)
+      earlierNonce = transaction.nonce
       // Another transaction waits with this nonce, and the endpoint does not count it yet.
       if (/replacement/i.test(answer.refusal.message)) nonceMin = transaction.nonce + 1
-      await delay(retryMs * attempt)
+      // With equal pauses, those that lost would meet again.
+      await delay(Math.random() * backoffDelayMs(retryMs.first, attempt, retryMs.max))
     }
   }
 
