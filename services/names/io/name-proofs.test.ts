@@ -8,6 +8,7 @@ import { type SignedRecord, signRecord } from '../../../overlay/records/record.t
 import { acceptRecords, RecordValidator } from '../../../overlay/records/validate-record.ts'
 import { createVerify } from '../../../overlay/signature.ts'
 import { type TestKey, testKey } from '../../../overlay/testing-peers.ts'
+import { privateChainIds } from '../../../registry-contract/deployment/known-chains.ts'
 import { encodeHeader } from '../../../registry-contract/proofs/block-header.ts'
 import { encodeProof } from '../../../registry-contract/proofs/proof-codec.ts'
 import type { HeaderSource, TrustedHeader } from '../../../registry-contract/sync/header-sources.ts'
@@ -40,8 +41,9 @@ function citing(number: number): Uint8Array {
 const settings = settingsFrom([])
 
 /** `edges` are the public keys of registered edges. */
-function proofsWith(headers: HeaderSource, edges: readonly Uint8Array[] = [], isBehind = false) {
+function proofsWith(headers: HeaderSource, edges: readonly Uint8Array[] = [], isBehind = false, chainId = 1) {
   const addresses = {
+    chainId,
     suffixNode: word('07'),
     contracts: { NameRegistry: { address: word('08'), codeHash: word('09') } },
   }
@@ -87,6 +89,19 @@ test('name records that cite a future block cost one look-up and get their sende
     assert.deepEqual(await acceptRecords([recordOf(testKey(1), i)], 'sender', now, gate), [])
   assert.equal(lookups, 1)
   assert.ok(gate.scores.isBanned('sender', now))
+})
+
+test('a private network finds the block of each publication, however quickly they follow', async () => {
+  let number = 1_000_000
+  const found: number[] = []
+  const headers: HeaderSource = {
+    newest: async () => ({ number }) as TrustedHeader,
+    at: async cited => void found.push(cited),
+  }
+  const edge = testKey(2)
+  const { checkProof } = proofsWith(headers, [edge.publicKey], false, privateChainIds.first)
+  for (let i = 0; i < 20; i++, number++) await checkProof(recordOf(edge, i))
+  assert.equal(found.length, 20)
 })
 
 test('unknown peers cannot use up the checks of registered edges', async () => {

@@ -64,7 +64,8 @@ export function createProofs(
   const { blockMs, isRollup } = knownChain(addresses.chainId)
   const aheadMax = aheadMsMax[isRollup ? 'rollup' : 'ethereum'] / blockMs
   const cited = createCitedHeaders(headers, {
-    slotMs: pollsPerSlot * settings['chain.pollMs'],
+    // The built-in chain has no slots, and a look-up there is local.
+    slotMs: isPrivateNetwork(addresses) ? 0 : pollsPerSlot * settings['chain.pollMs'],
     // A development chain and the built-in one, where every block is final, can add any number of blocks at once.
     aheadMax:
       settings['chain.finalBlocks'] > 0 && !isPrivateNetwork(addresses) ? aheadMax : Number.POSITIVE_INFINITY,
