@@ -27,7 +27,7 @@ async function openNetwork(refusal = new Fault('certificate/refused', 'rate limi
       async obtain(host, old, begin) {
         await orderer?.keys.beforeSharing(host)
         if (orderer) return orderer.manager.all().find(one => one.host === host && one.chain !== old?.chain)
-        begin()
+        await begin()
         if (authority.refuses === host) throw refusal
         return issue(host, `new ${++authority.orders}`)
       },

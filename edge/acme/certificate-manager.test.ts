@@ -25,7 +25,7 @@ function world(changes: Partial<CertificateManagerOptions> = {}) {
   const certificateManager = new CertificateManager({
     isServed: host => served.has(host),
     obtain: async (host, _old, begin) => {
-      begin()
+      await begin()
       ordered.push(host)
       return certificateFor(host)
     },
@@ -51,6 +51,38 @@ function world(changes: Partial<CertificateManagerOptions> = {}) {
     now += ms
   }
   return { certificates: certificateManager, served, ordered, forgotten, meter, pass, certificateFor, timers }
+}
+
+const settled = () => new Promise(resolve => setImmediate(resolve))
+const hostNames = (count: number): string[] => Array.from({ length: count }, (_, i) => `s${i}.example`)
+
+/** Orders last until the test finishes them. All hosts are ordered ahead. */
+function slowWorld(count: number, changes: Partial<CertificateManagerOptions> = {}) {
+  const hosts = hostNames(count)
+  const started: string[] = []
+  const running: (() => void)[] = []
+  const state = { most: 0 }
+  const slow = world({
+    ordersPerHourMax: 1000,
+    hostsToOrderAhead: () => hosts,
+    async obtain(host, _old, begin): Promise<StoredCertificate> {
+      await begin()
+      started.push(host)
+      await new Promise<void>(resolve => (state.most = Math.max(state.most, running.push(resolve))))
+      return slow.certificateFor(host)
+    },
+    ...changes,
+  })
+  for (const host of hosts) slow.served.add(host)
+  const finishOne = async (): Promise<void> => {
+    running.shift()!()
+    await settled()
+  }
+  const finishAll = async (): Promise<void> => {
+    await settled()
+    while (running.length > 0) await finishOne()
+  }
+  return { ...slow, hosts, started, state, finishOne, finishAll }
 }
 
 describe('the certificate manager', () => {
@@ -124,7 +156,7 @@ describe('the certificate manager', () => {
   test('a served name lacks its certificate after the second failed order', async () => {
     const { certificates, served, pass } = world({
       async obtain(_host, _old, begin) {
-        begin()
+        await begin()
         throw new Fault('certificate/refused', 'no')
       },
     })
@@ -176,7 +208,7 @@ describe('the certificate manager', () => {
       let tries = 0
       const obtain: CertificateManagerOptions['obtain'] = async (_host, _old, begin) => {
         tries++
-        if (hasBegun) begin()
+        if (hasBegun) await begin()
         throw new Fault('certificate/refused', 'no')
       }
       const { certificates, pass } = world({ obtain })
@@ -198,7 +230,7 @@ describe('the certificate manager', () => {
     let [isBroken, orders, checks] = [true, 0, 0]
     const { certificates, pass, certificateFor } = world({
       async obtain(host, _old, begin) {
-        begin()
+        await begin()
         orders++
         if (isBroken) throw new Fault('certificate/refused', 'no')
         return certificateFor(host)
@@ -224,7 +256,7 @@ describe('the certificate manager', () => {
     const { certificates, pass, certificateFor } = world({
       async obtain(host, _old, begin) {
         if (isIssued) return certificateFor(host)
-        begin()
+        await begin()
         throw new Fault('certificate/refused', 'no')
       },
       isCauseGone: async () => isIssued,
@@ -241,7 +273,7 @@ describe('the certificate manager', () => {
     const { certificates, pass } = world({
       async obtain(_host, _old, begin) {
         if (!mayOrder) throw new Fault('certificate/refused', 'not delegated')
-        begin()
+        await begin()
         orders++
         throw new Fault('certificate/refused', 'no')
       },
@@ -292,7 +324,7 @@ describe('the certificate manager', () => {
     assert.equal((certificates.find('a.example') as StoredCertificate).chain, 'renewed')
   })
 
-  test('orders are limited per hour, and attempts to eight at once', async () => {
+  test('orders are limited per hour', async () => {
     const { certificates, served, ordered, pass } = world({ ordersPerHourMax: 3 })
     for (let i = 0; i < 6; i++) served.add(`s${i}.example`)
     for (let i = 0; i < 6; i++) await certificates.find(`s${i}.example`)
@@ -300,17 +332,80 @@ describe('the certificate manager', () => {
     pass(3_600_001)
     await certificates.find('s5.example')
     assert.equal(ordered.length, 4)
-    let running = 0
-    let most = 0
-    const slow = world({
-      obtain: host => {
-        most = Math.max(most, ++running)
-        return Promise.reject(new Fault('net/unreachable', host)).finally(() => running--)
+  })
+
+  test('a hundred first visitors all get their certificate, from eight orders at a time', async () => {
+    const { certificates, hosts, finishAll, state } = slowWorld(100, { hostsToOrderAhead: () => [] })
+    const found = hosts.map(host => certificates.find(host))
+    await finishAll()
+    assert.deepEqual([(await Promise.all(found)).filter(Boolean).length, state.most], [100, 8])
+  })
+
+  test('requests to other edges do not wait for the orders of this one', async () => {
+    const { certificates, served, certificateFor } = world({
+      obtain: async (host, _old, begin) =>
+        host === 'a.example' ? certificateFor(host) : Promise.try(begin).then(() => new Promise(() => {})),
+    })
+    for (const host of hostNames(20)) {
+      served.add(host)
+      void certificates.find(host)
+    }
+    assert.ok(await certificates.find('a.example'))
+  })
+
+  test('one check orders 600 hosts ahead, and a visitor gets the next free slot', async () => {
+    const { certificates, hosts, started, finishOne, finishAll, state } = slowWorld(600)
+    certificates.reconcile()
+    await settled()
+    const found = certificates.find(hosts.at(-1)!)
+    await finishOne()
+    assert.deepEqual(started, [...hosts.slice(0, 8), hosts.at(-1)])
+    await finishAll()
+    assert.ok(await found)
+    assert.deepEqual([started.length, certificates.all().length, state.most], [600, 600, 8])
+  })
+
+  test('renewals of all certificates queue before orders ahead, and leave orders for visitors', async () => {
+    const changes = { ordersPerHourMax: 100, onFailed: assert.fail }
+    const { certificates, hosts, started, finishAll, certificateFor, pass } = slowWorld(300, changes)
+    const renewed = hosts.slice(150)
+    certificates.restore(renewed.map(certificateFor))
+    pass(70 * dayMs)
+    certificates.reconcile()
+    await finishAll()
+    assert.ok(started.length >= 80 && started.length < 88, `${started.length} orders`)
+    assert.ok(started.every(host => renewed.includes(host)))
+    const found = certificates.find('a.example')
+    await finishAll()
+    assert.ok(await found)
+    for (let hours = 0; hours < 3; hours++) {
+      pass(3_600_000)
+      certificates.reconcile()
+      await finishAll()
+    }
+    assert.deepEqual([started.length, new Set(started).size], [301, 301])
+  })
+
+  test('without a visitor, a failing host is ordered twice an hour, and an outage costs eight orders a check', async () => {
+    const hosts = hostNames(20)
+    const tried: string[] = []
+    const { certificates, served, pass } = world({
+      ordersPerHourMax: 1000,
+      hostsToOrderAhead: () => hosts,
+      async obtain(host, _old, begin) {
+        await begin()
+        tried.push(host)
+        throw new Fault('certificate/refused', 'no')
       },
     })
-    for (let i = 0; i < 20; i++) slow.served.add(`s${i}.example`)
-    await Promise.all(Array.from({ length: 20 }, (_, i) => slow.certificates.find(`s${i}.example`)))
-    assert.equal(most, 8)
+    for (const host of hosts) served.add(host)
+    for (let minutes = 0; minutes < 60; minutes++) {
+      certificates.reconcile()
+      await settled()
+      if (minutes === 0) assert.equal(tried.length, 8)
+      pass(60_000)
+    }
+    assert.deepEqual(tried.toSorted(), [...hosts, ...hosts].sort())
   })
 
   test('the hosts of partners leave half of the hourly orders to the own ones', async () => {
@@ -378,6 +473,7 @@ describe('the certificate manager', () => {
     await certificates.find('a.example')
     pass(59 * dayMs)
     certificates.reconcile()
+    await settled()
     assert.equal(ordered.length, 1)
     pass(6 * dayMs)
     certificates.reconcile()
@@ -395,9 +491,11 @@ describe('the certificate manager', () => {
     await certificates.find('a.example')
     pass(3 * dayMs - 1)
     certificates.reconcile()
+    await settled()
     assert.equal(ordered.length, 1)
     pass(2)
     certificates.reconcile()
+    await settled()
     assert.equal(ordered.length, 2)
   })
 
@@ -416,6 +514,7 @@ describe('the certificate manager', () => {
     await new Promise(resolve => setImmediate(resolve))
     assert.equal(ordered.length, 1)
     certificates.reconcile()
+    await settled()
     assert.equal(ordered.length, 2)
   })
 
@@ -462,6 +561,7 @@ describe('the certificate manager', () => {
     await new Promise(resolve => setImmediate(resolve))
     pass(2 * dayMs)
     certificates.reconcile()
+    await settled()
     assert.equal(ordered.length, 2)
   })
 
@@ -515,7 +615,7 @@ describe('the certificate manager', () => {
     assert.deepEqual(ordered, ['a.example', 'b.example'])
   })
 
-  test('certificates of earlier runs are used; those of unserved names are removed when they expire', () => {
+  test('certificates of earlier runs are used; those of unserved names are removed when they expire', async () => {
     const { certificates, forgotten, pass, certificateFor, ordered } = world()
     certificates.restore([certificateFor('a.example'), certificateFor('gone.example')])
     assert.notEqual(certificates.find('a.example'), undefined)
@@ -523,6 +623,7 @@ describe('the certificate manager', () => {
     assert.deepEqual(forgotten, [])
     pass(91 * dayMs)
     certificates.reconcile()
+    await settled()
     assert.deepEqual(forgotten, ['gone.example'])
     assert.deepEqual(ordered, ['a.example'])
   })

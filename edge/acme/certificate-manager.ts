@@ -1,13 +1,14 @@
 // Decides which certificate a server name gets: a stored one, a newly ordered one, or none. Renews stored ones.
 //
 // Clients choose the names in handshakes, so the first check is cheap: a name that is not served here causes no work.
-// Other names are ordered once, however many handshakes wait, and each waits for a limited time. Orders are limited in
-// parallel and per hour. After a failed order, a name waits longer each time, until the cause is gone. An attempt that
-// started no order costs the authority nothing, and is repeated within seconds. One edge of the network orders a name
-// and shares the certificate (`obtain`), because authorities count certificates by name.
+// Other names are ordered once, however many handshakes wait, and each waits for a limited time. Orders are limited per
+// hour, and queue for a few slots. After a failed order, a name waits longer each time, until the cause is gone. An
+// attempt that started no order costs the authority nothing, and is repeated within seconds. One edge of the network
+// orders a name and shares the certificate (`obtain`), because authorities count certificates by name.
 //
 // A wildcard that is served is used for all names below it. Only while it cannot be had do they get their own.
 
+import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { assert, Fault, isFault } from '../../base/fault.ts'
@@ -36,19 +37,23 @@ export interface EarlierOrder {
   readonly reason?: string | undefined
 }
 
+/** Waits for a slot, and counts the order. Fault certificate/refused if the hourly limit is reached. */
+export type StartOrder = () => void | Promise<void>
+
 export interface CertificateManagerOptions {
   /** Whether `host`, which may be a wildcard, is served here now. Must be cheap, because clients choose the name. */
   readonly isServed: (host: string) => boolean
   /**
-   * Returns the certificate of the edge that ordered it, or orders one after calling `startOrder`, which throws if the
-   * hourly limit is reached. After a Fault it is called again, later each time. Undefined: there is none newer than
-   * `old`.
+   * Returns the certificate of the edge that ordered it, or orders one after `startOrder`. After a Fault it is called
+   * again, later each time. Undefined: there is none newer than `old`.
    */
   readonly obtain: (
     host: string,
     old: StoredCertificate | undefined,
-    startOrder: () => void,
+    startOrder: StartOrder,
   ) => Promise<StoredCertificate | undefined>
+  /** Returns the hosts whose first certificate this edge gets without waiting for a handshake. */
+  readonly hostsToOrderAhead?: () => readonly string[]
   /** Whether something has changed since the last failed order of `host`, so that the next one need not wait. */
   readonly isCauseGone: (host: string, old: StoredCertificate | undefined) => Promise<boolean>
   /** Whether an attempt ended without an order because DNS leads elsewhere. */
@@ -100,6 +105,10 @@ interface ManagedHost {
 }
 
 const runningMax = 8
+/** Part of the hourly limit after which only hosts with visitors and without a certificate are ordered. */
+const backgroundShare = 0.8
+/** An order fails up to two validations, and Let's Encrypt allows five an hour for a name. Visitors need the rest. */
+const aheadRetryMs = 1_800_000
 const waitersMax = 256
 const hostsMax = 100_000
 const hourMs = 3_600_000
@@ -114,6 +123,11 @@ export class CertificateManager implements Certificates {
   readonly #hosts = new Map<string, ManagedHost>()
   /** Times of the orders of the last hour. */
   readonly #orderedAt: number[] = []
+  /** Hosts that the last check found due, the most urgent first. */
+  #due: [string, ManagedHost][] = []
+  #ahead: ReadonlySet<string> = new Set()
+  /** Only orders take a slot. If requests to other edges did, two edges would block each other. */
+  readonly #slots = createKeyedSemaphore({ takenMax: runningMax, waitingMax: waitersMax })
   #running = 0
   #waiting = 0
   #checking = 0
@@ -208,17 +222,23 @@ export class CertificateManager implements Certificates {
     this.#orderedAt.sort((a, b) => a - b)
   }
 
-  /** Renews certificates that are due, and removes expired ones whose host is no longer served or has a wildcard. */
+  /** Gets the certificates that are due, and removes expired ones whose host is no longer served or has a wildcard. */
   reconcile(): void {
-    const { calendarNow: date, now } = this.#options
+    const { now, hostsToOrderAhead } = this.#options
+    const ahead = new Set(hostsToOrderAhead?.())
+    for (const host of ahead.difference(this.#ahead)) {
+      const managed = this.#hostFor(host)
+      // Earlier attempts have probably waited for the delegation.
+      if (managed?.failedOrders === 0) managed.retryAt = 0
+    }
+    this.#ahead = ahead
     const due: [string, ManagedHost][] = []
     for (const [host, managed] of this.#hosts) {
       if (managed.running !== undefined) continue
       const { certificate } = managed
       const isHeld = certificate !== undefined && this.#isCurrent(certificate)
       if (this.#needsOwn(host)) {
-        const isDue = certificate ? managed.renewAt <= date() : managed.wantedAt > now() - wantedMs
-        if (isDue && nextAttemptAt(managed) <= now()) due.push([host, managed])
+        if (this.#isDue(host, managed)) due.push([host, managed])
         else if (certificate && managed.checkAt <= now()) void this.#checkWindow(managed, certificate)
       } else if (!isHeld) {
         this.#hosts.delete(host)
@@ -226,8 +246,27 @@ export class CertificateManager implements Certificates {
       }
     }
     // Names that keep failing must not take all slots.
-    due.sort(([, a], [, b]) => nextAttemptAt(a) - nextAttemptAt(b))
-    for (const [host, managed] of due) if (this.#canOrder(managed)) this.#start(host, managed)
+    this.#due = due.sort(([, a], [, b]) => nextAttemptAt(a) - nextAttemptAt(b))
+    this.#startDue()
+  }
+
+  #isDue(host: string, managed: ManagedHost): boolean {
+    const { calendarNow: date, now, ordersPerHourMax } = this.#options
+    const { certificate, renewAt, wantedAt, failedOrders, retryAt, running } = managed
+    if (running !== undefined || nextAttemptAt(managed) > now()) return false
+    if (certificate === undefined && wantedAt > now() - wantedMs) return true
+    if (this.#ordersOfLastHour() >= backgroundShare * ordersPerHourMax) return false
+    if (certificate !== undefined) return renewAt <= date()
+    return this.#ahead.has(host) && (failedOrders === 0 || retryAt + aheadRetryMs <= now())
+  }
+
+  /** Uses only free slots, so that no handshake queues behind these attempts. */
+  #startDue(): void {
+    while (this.#running < runningMax && this.#due.length > 0) {
+      const [host, managed] = this.#due.shift()!
+      if (this.#hosts.get(host) === managed && this.#needsOwn(host) && this.#isDue(host, managed))
+        this.#start(host, managed)
+    }
   }
 
   /** Renews this certificate now if it is in use, unless a failed order has to wait. It is served meanwhile. */
@@ -322,10 +361,8 @@ export class CertificateManager implements Certificates {
     managed.wantedAt = this.#options.now()
     if (managed.running !== undefined) return managed
     // The client may be the first one after a change of the name servers. Such attempts leave room for renewals.
-    if (managed.dnsCheckAt !== undefined && this.#running < runningMax / 2) {
-      managed.retryAt = 0
-      this.#start(host, managed)
-    } else if (this.#canOrder(managed)) this.#start(host, managed)
+    if (managed.dnsCheckAt !== undefined && this.#running < runningMax / 2) managed.retryAt = 0
+    if (this.#canOrder(managed)) this.#start(host, managed)
     return managed
   }
 
@@ -361,10 +398,7 @@ export class CertificateManager implements Certificates {
   }
 
   #canOrder(managed: ManagedHost): boolean {
-    if (nextAttemptAt(managed) > this.#options.now()) return false
-    if (this.#running < runningMax) return true
-    this.#options.meter.count('certificates.queued')
-    return false
+    return nextAttemptAt(managed) <= this.#options.now() && this.#running < waitersMax
   }
 
   #start(host: string, managed: ManagedHost): void {
@@ -372,23 +406,28 @@ export class CertificateManager implements Certificates {
     managed.running = this.#obtain(host, managed).finally(() => {
       this.#running--
       managed.running = undefined
+      // After a failure, the rest waits for the next check, so that an outage costs few orders.
+      if (managed.failures === 0) this.#startDue()
     })
+  }
+
+  #ordersOfLastHour(): number {
+    while ((this.#orderedAt[0] ?? Infinity) <= this.#options.now() - hourMs) this.#orderedAt.shift()
+    return this.#orderedAt.length
   }
 
   /** Counts a new order. Returns a Fault instead if the hourly limit is reached. */
   #countOrder(host: string): Fault | undefined {
     const { now, meter, ordersPerHourMax, isOfPartner } = this.#options
     const ordersMax = isOfPartner?.(host) ? Math.ceil(ordersPerHourMax / 2) : ordersPerHourMax
-    const at = now()
-    while (this.#orderedAt.length > 0 && this.#orderedAt[0]! <= at - hourMs) this.#orderedAt.shift()
-    if (this.#orderedAt.length >= ordersMax) {
+    if (this.#ordersOfLastHour() >= ordersMax) {
       meter.count('certificates.limited')
       return new Fault(
         'certificate/refused',
         `the limit of ${ordersMax} certificate orders an hour is reached`,
       )
     }
-    this.#orderedAt.push(at)
+    this.#orderedAt.push(now())
     meter.count('certificates.ordered')
     return undefined
   }
@@ -402,7 +441,9 @@ export class CertificateManager implements Certificates {
     managed.dnsCheckAt = undefined
     let hasBegun = false
     let limitFault: Fault | undefined
-    const begin = (): void => {
+    let releaseSlot: (() => void) | undefined
+    const begin = async (): Promise<void> => {
+      releaseSlot = await this.#slots.take('', new AbortController().signal)
       hasBegun = true
       limitFault = this.#countOrder(host)
       if (limitFault !== undefined) throw limitFault
@@ -436,13 +477,15 @@ export class CertificateManager implements Certificates {
       else if (waitsForDns?.(error)) managed.dnsCheckAt = now() + dnsCheckMs
       meter.count(isFault(error) ? 'certificates.failed' : 'certificates.bug')
       if (!isRepeated) onFailed(host, error)
+    } finally {
+      releaseSlot?.()
     }
   }
 
   #use(managed: ManagedHost, certificate: StoredCertificate): void {
     managed.renewalPosition = this.#options.random.next()
     managed.certificate = certificate
-    managed.failures = managed.failedOrders = 0
+    managed.failures = managed.failedOrders = managed.retryAt = 0
     managed.renewAt = renewAt(certificate, undefined, managed.renewalPosition)
     void this.#checkWindow(managed, certificate)
   }

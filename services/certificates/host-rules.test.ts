@@ -53,3 +53,17 @@ for (const [what, changes, host, admits] of rows) {
     assert.deepEqual([rules.admits(host, admitted), rules.admits(host, stranger)], admits)
   })
 }
+
+test('a domain gets 25 certificates ahead, and a wildcard stands for the hosts beside it', () => {
+  const hosts = Array.from({ length: 100 }, (_, i) => `h${i}.example.com`)
+  const certificatesFor = (named: string[]): string[] => {
+    const announces = (host: string): boolean => named.includes(host)
+    const domains = { labelOf: () => 'blog', announces, showsSite: announces, hostsBelow: () => [] }
+    return rulesWith({ domains }).certificatesFor(['unnamed.example.org', ...named])
+  }
+  assert.deepEqual(certificatesFor(hosts), hosts.slice(0, 25))
+  assert.deepEqual(certificatesFor(['example.com', ...hosts, '*.example.com']), [
+    'example.com',
+    '*.example.com',
+  ])
+})

@@ -3,7 +3,8 @@
 // Hosts are in lower case, without a final dot. A wildcard such as `*.ipfs.<suffix>` counts as a host.
 
 import { boundedCache } from '../../base/cache-bound.ts'
-import { parentHost } from '../../base/text/wildcard-names.ts'
+import { parentHost, wildcardFor } from '../../base/text/wildcard-names.ts'
+import { weeklyCertificatesMax } from '../../config/certificate-settings.ts'
 import { createEdgeAuthorization, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Domains } from '../domains/domains.ts'
@@ -62,6 +63,12 @@ export class HostRules {
     if (this.isExpected(host) || this.#isOfSuffix(host) || this.#carriersOf(host).length > 0) return true
     const label = this.#siteOf(host)
     return label !== undefined && this.#options.hasContent(label)
+  }
+
+  /** Returns the certificates to order ahead for a domain's hosts. Half of the weekly limit is left to visitors. */
+  certificatesFor(hosts: readonly string[]): string[] {
+    const names = hosts.flatMap(host => [wildcardFor(host), host].find(one => this.hasCertificate(one)) ?? [])
+    return [...new Set(names)].slice(0, weeklyCertificatesMax / 2)
   }
 
   /** Whether `edge` may order the certificate, answer its challenges and get its key. */

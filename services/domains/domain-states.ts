@@ -13,7 +13,7 @@ import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import { hostText } from './confirm-claims.ts'
 
-/** The caller names the claims. DNS shows their states to anybody, but only the records name the sites. */
+/** The caller names the claims. DNS shows their states to anybody, but only the records name sites and hosts. */
 export function domainStateRoutes(
   stateOf: (claimant: Claimant) => DomainState | undefined,
   keys: CallerKeys | undefined,
@@ -25,7 +25,8 @@ export function domainStateRoutes(
     const states: DomainState[] = []
     for (const claim of claims) {
       const state = stateOf(claim)
-      if (state !== undefined) states.push(mayRead(claim.domain) ? state : { ...state, sites: undefined })
+      const hidden = mayRead(claim.domain) ? {} : { sites: undefined, awaitingCertificate: undefined }
+      if (state !== undefined) states.push({ ...state, ...hidden })
       yield
     }
     return states

@@ -80,6 +80,8 @@ export interface Domains
   admittedByToken(): ReadonlyMap<string, readonly string[]>
   /** Sets the source of the owners' zones, from which the delegations of subdomains are read. */
   readParentsFrom(zones: () => readonly Zone[]): void
+  /** Sets the source of the hosts of a domain that wait for a certificate. */
+  readAwaitedHostsFrom(hostsOf: (domain: string) => string[]): void
   /** Reads the delegations of these subdomains again. */
   parentChanged(children: readonly string[]): void
   /** Returns undefined for an unknown claim. The owner is waiting, so a domain with a wrong delegation is looked up. */
@@ -150,6 +152,7 @@ export async function openDomains(
     serversOf: claim => servers.of(claim),
   }
   let ownZones: (() => readonly Zone[]) | undefined
+  let awaitedHostsOf = (_domain: string): string[] => []
   const parentOf = (domain: string): ClaimedDomain['parent'] => {
     const name = served.parentOf(domain)
     if (name === undefined) return undefined
@@ -261,6 +264,7 @@ export async function openDomains(
     readParentsFrom(zones) {
       ownZones = zones
     },
+    readAwaitedHostsFrom: hostsOf => void (awaitedHostsOf = hostsOf),
     parentChanged: running.hurry,
     stateOf({ domain, owner }) {
       const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
@@ -274,6 +278,7 @@ export async function openDomains(
       const ds = state.delegation === 'edges' ? undefined : parent?.ds
       const zone = logs.find({ domain, owner })
       const impliesNoSite = zone?.hasZone && impliedRecords(zone, claim.site).length === 0
+      const awaited = state.isServed ? awaitedHostsOf(domain) : []
       return {
         domain,
         owner,
@@ -284,6 +289,7 @@ export async function openDomains(
         ...(!state.isServed && impliesNoSite && { sites: [] }),
         ...(parent !== undefined && { parent: parent.claim.name }),
         ...(zone && needsKeyFolder(zone) && { needsKeyFolder: true }),
+        ...(awaited.length > 0 && { awaitingCertificate: awaited }),
         ...(problem !== undefined && { problem }),
       }
     },

@@ -76,3 +76,19 @@ test('a DS record is called wrong only when the edge has the zone', () => {
   served.zones([createUnavailableZone(parseName(domain))])
   assert.deepEqual([noSite, 'shop'].map(securityFor), ['unclear', 'unclear'])
 })
+
+test('only the hosts that lead to the edges are ordered ahead', () => {
+  const { served, add } = setUp()
+  const domain = 'example.com'
+  const before = add(domain, 'shop')
+  assert.deepEqual(served.delegatedHostsOf(domain), [domain, `www.${domain}`])
+  // The domain itself has the address of another server.
+  served.setSites(domain, new Map(['app', 'www'].map(name => [parseName(`${name}.${domain}`), 'shop'])))
+  assert.deepEqual(served.delegatedHostsOf(domain), [`www.${domain}`, `app.${domain}`])
+  const after = {
+    ...before,
+    delegation: { ...delegation, pending: { kind: 'elsewhere', hosts: [] } },
+  } as const
+  served.change([{ domain, before, after }])
+  assert.deepEqual([served.delegatedHostsOf(domain), served.delegatedHostsOf('example.org')], [[], []])
+})

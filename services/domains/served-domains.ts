@@ -168,6 +168,13 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       })
       return Map.groupBy(hosts, ({ site }) => site)
     },
+    /** Returns the hosts and wildcards of a delegated domain that may show a site, first the domain and its `www`. */
+    delegatedHostsOf(domain: string): string[] {
+      if (!served.has(domain) || served.get(domain)!.confirmed.delegation.pending) return []
+      const named = sites.get(domain)?.byHost
+      const first = [domain, `www.${domain}`].filter(host => named?.has(host) ?? true)
+      return [...new Set([...first, ...(named?.keys() ?? [])])]
+    },
     /** Returns the sites that the hosts of a served domain show. */
     shownSites(domain: string): string[] {
       const { label, byHost } = sitesOf(domain)

@@ -89,7 +89,7 @@ describe('renewal and interruption', missing ? { skip: missing } : {}, () => {
       now: () => Date.now() + aheadMs,
       calendarNow: () => Date.now() + aheadMs,
       async obtain(_host, old, begin): Promise<StoredCertificate> {
-        begin()
+        await begin()
         const { csr, key } = await createCsr([host])
         const chain = await orderCertificate(session, {
           names: [host],

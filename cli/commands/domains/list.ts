@@ -1,11 +1,11 @@
 // `inxt domain list`.
 
+import { listed } from '../../../base/text/counted.ts'
 import { type ListedDomain, listDomains } from '../../../client/domains/domain-overview.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 
-const sitesShownMax = 3
 const delegationTexts = {
   edges: 'the edges',
   elsewhere: 'another provider',
@@ -35,7 +35,8 @@ export async function domainList(options: AccountOptions & { json: boolean }): P
     )
   if (domains.length === 0) return line('\n  You have no domains. `inxt domain add` adds some.\n')
   line()
-  table(['domain', 'name servers', 'DNSSEC', 'sites'], domains.map(rowOf))
+  const awaiting = domains.some(one => one.awaitingCertificate) ? ['waiting for a certificate'] : []
+  table(['domain', 'name servers', 'DNSSEC', 'sites', ...awaiting], domains.map(rowOf))
   const troubled = domains.filter(({ problem }) => problem !== undefined)
   if (troubled.length > 0) line()
   for (const { domain, problem } of troubled) line(`  ${paint('yellow', 'warning')} ${domain} ${problem}`)
@@ -47,9 +48,8 @@ function dnssecText({ dnssec, isSigned }: ListedDomain): string {
   return `${isSigned ? 'signed' : 'not signed'}, DS record unknown`
 }
 
-function rowOf(listed: ListedDomain): string[] {
-  const { domain, delegation, parent, sites } = listed
-  const more = sites.length > sitesShownMax ? ` and ${sites.length - sitesShownMax} more` : ''
+function rowOf(one: ListedDomain): string[] {
+  const { domain, delegation, parent, sites, awaitingCertificate = [] } = one
   const servers = parent === undefined ? delegationTexts[delegation] : `as for ${parent}`
-  return [domain, servers, dnssecText(listed), sites.slice(0, sitesShownMax).join(', ') + more]
+  return [domain, servers, dnssecText(one), listed(sites), listed(awaitingCertificate)]
 }

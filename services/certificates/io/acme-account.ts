@@ -16,6 +16,7 @@ import {
   CertificateManager,
   type CertificateManagerOptions,
   type EarlierOrder,
+  type StartOrder,
   type StoredCertificate,
 } from '../../../edge/acme/certificate-manager.ts'
 import { openAcmeTransport } from '../../../edge/acme/io/acme-http-client.ts'
@@ -38,7 +39,10 @@ interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'
 }
 
 interface ManagedHosts
-  extends Pick<CertificateManagerOptions, 'isServed' | 'isOfPartner' | 'obtain' | 'challenge'> {
+  extends Pick<
+    CertificateManagerOptions,
+    'isServed' | 'isOfPartner' | 'obtain' | 'hostsToOrderAhead' | 'challenge'
+  > {
   /** Whether another edge has the host's first certificate, which ends the backoff after a failed order. */
   readonly isIssuedElsewhere?: (host: string) => Promise<boolean>
   /** Whether DNS has dropped an edge since an order failed. */
@@ -138,7 +142,7 @@ export class AcmeAccount {
   async order(
     host: string,
     old: StoredCertificate | undefined,
-    begin: () => void,
+    begin: StartOrder,
   ): Promise<StoredCertificate> {
     this.#refuseInTestRestore()
     const certificate = currentCertificate(host, await this.#orders!.obtain(host, old?.certId, begin))

@@ -16,7 +16,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { PauseFault, pauseMsMax, type Session } from '../../../edge/acme/acme-session.ts'
-import type { EarlierOrder } from '../../../edge/acme/certificate-manager.ts'
+import type { EarlierOrder, StartOrder } from '../../../edge/acme/certificate-manager.ts'
 import {
   type Challenge,
   ChallengeFault,
@@ -120,7 +120,7 @@ export class AcmeOrders {
    * depend on `obstacleTo`, because the earlier certificate shows that the authority reaches the host in some way.
    * Faults: `certificate/refused`, `net/unreachable`, `config/unreadable`.
    */
-  async obtain(host: string, replaces: string | undefined, begin: () => void): Promise<IssuedCertificate> {
+  async obtain(host: string, replaces: string | undefined, begin: StartOrder): Promise<IssuedCertificate> {
     const { dns } = this.#options
     const authorities = this.#unpaused(host)
     if (authorities.length === 0) throw pauseFault(this.#pausesOf(host)[0]!)
@@ -131,7 +131,7 @@ export class AcmeOrders {
       const obstacle =
         replaces === undefined && (await dns?.obstacleTo(host, inspecting!, authorities, namesOf))
       if (obstacle) throw obstacle
-      begin()
+      await begin()
       const { tries = 0, pauses = [] } = this.#entries.get(host) ?? {}
       await this.#write(host, { at: Date.now(), tries: tries + 1, pauses })
     }

@@ -12,7 +12,11 @@ import { realClock } from '../../../base/io/clock.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { dayMs } from '../../../base/time-units.ts'
-import type { CertificateManager, StoredCertificate } from '../../../edge/acme/certificate-manager.ts'
+import type {
+  CertificateManager,
+  StartOrder,
+  StoredCertificate,
+} from '../../../edge/acme/certificate-manager.ts'
 import type { Challenge } from '../../../edge/acme/order-certificate.ts'
 import { challengeCertificate } from '../../../edge/acme/x509.ts'
 import { jsonMessage, readJsonMessage } from '../../../overlay/json-messages.ts'
@@ -107,16 +111,14 @@ export class CertificateIssuer {
   async obtain(
     host: string,
     old: StoredCertificate | undefined,
-    begin: () => void,
+    begin: StartOrder,
   ): Promise<StoredCertificate | undefined> {
     const { network, edgesOf, isPrivate, partners } = this.#options
     const edges = new Map(edgesOf(host).map(edge => [edge.peer, edge]))
     let failure: unknown
     // The next edges ask this one, so their errors only echo its own and would hide the cause.
     let ownFailure: unknown
-    const named = this.#namedPeers(host)
-    const ranked = rendezvous(recordKey(host), [...edges.keys()], edges.size)
-    ranked.sort((a, b) => Number(named.has(b)) - Number(named.has(a)))
+    const ranked = this.rankedPeers(host)
     const orderers = isPrivate ? ranked : ranked.slice(0, orderersMax)
     const isLast = (peer: string): boolean => peer === network.overlay.peer && this.#handicap() !== undefined
     for (const peer of orderers.sort((a, b) => Number(isLast(a)) - Number(isLast(b)))) {
@@ -147,6 +149,14 @@ export class CertificateIssuer {
       }
     }
     throw ownFailure ?? failure ?? new Fault('net/unreachable', `no edge serves ${host}, this one included`)
+  }
+
+  /** Returns the edges in the order in which they are responsible for `host`. */
+  rankedPeers(host: string): LiveEdge['peer'][] {
+    const peers = this.#options.edgesOf(host).map(({ peer }) => peer)
+    const named = this.#namedPeers(host)
+    const ranked = rendezvous(recordKey(host), peers, peers.length)
+    return ranked.sort((a, b) => Number(named.has(b)) - Number(named.has(a)))
   }
 
   /** Answers another edge, and tells it to try the next one if this one cannot order. */
@@ -257,7 +267,7 @@ export class CertificateIssuer {
   async #order(
     host: string,
     old: StoredCertificate | undefined,
-    begin: () => void,
+    begin: StartOrder,
   ): Promise<StoredCertificate> {
     const { records } = this.#options.network.overlay
     const published = await this.#recordsOf(host)

@@ -50,10 +50,7 @@ export interface CertificateSources {
   readonly mayBeTestRestore: () => boolean
   readonly challenges: ChallengeTable
   readonly partners?: PartnerOrders | undefined
-  readonly domains: Pick<
-    Domains,
-    'labelOf' | 'announces' | 'showsSite' | 'logs' | 'hostsBelow' | 'serverAddressesOf'
-  >
+  readonly domains: Domains
   /** Returns the addresses of the edges that have a tunnel to a host, or mirror it for a partner. */
   readonly carriersOf: (host: string) => readonly string[]
   /** Returns the edges that DNS names for a host now. */
@@ -192,6 +189,8 @@ export interface CertificatePart extends Certificates {
 /** Longer than a handshake waits, and shorter than the response timeout. */
 const shareWaitMs = 25_000
 const problemsMax = 50
+/** Time for the other edges to learn of a new host, because the authority may send its challenge to any of them. */
+const aheadDelayMs = 5000
 
 async function openAuthority(
   context: EdgeContext,
@@ -269,11 +268,19 @@ async function openAuthority(
     isExpected,
     partners,
   })
+  const awaitedOf = (domain: string): string[] =>
+    rules.certificatesFor(domains.delegatedHostsOf(domain)).filter(host => !manager.holds(host))
+  let isCopying: (() => boolean) | undefined
   let offer: ReturnType<typeof openCertificateOffers> | undefined
   const manager: CertificateManager = await issuer.account.manage({
     isServed,
     isOfPartner: host => partners?.isMirrored(host) === true,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
+    // On an open network, strangers choose the hosts, and could use up the orders of this edge.
+    hostsToOrderAhead: () =>
+      (isCopying?.() === false && !lacksZones() ? domains.confirmed() : [])
+        .flatMap(({ claim }) => awaitedOf(claim.name))
+        .filter(host => !isPending(host) && issuer.rankedPeers(host)[0] === overlay.peer),
     isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
     hasLostEdge: host => issuer.hasLostEdge(host),
     challenge: host => issuer.tlsChallenge(host),
@@ -294,12 +301,25 @@ async function openAuthority(
         accept: adopt,
       })
     : undefined
+  const isNew = !network.registered().some(({ peer }) => peer === overlay.peer)
+  if (isPrivate) {
+    isCopying = copyFirstCertificates(context, network, { hostsFor, adopt, lacksZones })
+    domains.readAwaitedHostsFrom(awaitedOf)
+    let cancelCheck: (() => void) | undefined
+    const checkSoon = (): void => {
+      cancelCheck ??= realClock.after(aheadDelayMs, () => {
+        cancelCheck = undefined
+        manager.reconcile()
+      })
+    }
+    for (const onChange of [domains.onLabelsChange, domains.onDelegationChange, network.onChain])
+      onChange(checkSoon)
+    context.stack.defer(() => cancelCheck?.())
+  }
   const caaNames = () => issuer.account.caaNames()
   return {
     exposedKeys,
-    isCopying: isPrivate
-      ? copyFirstCertificates(context, network, { hostsFor, adopt, lacksZones })
-      : undefined,
+    isCopying: isNew ? isCopying : undefined,
     preparation: new HostPreparation({
       network,
       log,

@@ -1,5 +1,5 @@
-// Copies the certificates of a private network to a new edge. DNS leaves the edge out until then, because it would
-// otherwise order those for which it is responsible a second time, and make their first visitors wait.
+// Copies the certificates of a private network that an edge lacks at its start. It would otherwise order those for
+// which it is responsible a second time, and make their first visitors wait.
 
 import * as v from 'valibot'
 import { mapConcurrently } from '../../../base/concurrency/map-concurrently.ts'
@@ -45,7 +45,7 @@ export function copyFirstCertificates(
       throw new Fault('certificate/refused', 'the edge that asks is not registered')
     },
   })
-  let isCopying = network.registered().length > 0 && !isRegistered(self)
+  let isCopying = network.registered().some(({ peer }) => peer !== self)
   let progressAt = realClock.now()
   const isStalled = (): boolean => realClock.now() >= progressAt + stalledMs
   const hasCopied = async (edge: LiveEdge): Promise<boolean> => {

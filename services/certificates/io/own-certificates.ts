@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
 import { boundedCache } from '../../../base/cache-bound.ts'
 import { andThen } from '../../../base/concurrency/maybe-promise.ts'
-import { unlessFault } from '../../../base/fault.ts'
+import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import { parentHost, wildcardFor } from '../../../base/text/wildcard-names.ts'
-import type { CertificateManager } from '../../../edge/acme/certificate-manager.ts'
+import type { CertificateManager, StartOrder } from '../../../edge/acme/certificate-manager.ts'
 import type { Challenge, ChallengeType } from '../../../edge/acme/order-certificate.ts'
 import { challengeCertificate } from '../../../edge/acme/x509.ts'
 import { openLocalAuthority } from '../../../edge/io/tls/local-authority.ts'
@@ -167,6 +167,6 @@ class OrderedCertificates implements OwnCertificates {
 }
 
 /** Ignores the hourly limit, so that visitors who exhaust it cannot block the server's own certificates. */
-function beyondLimit(countOrder: () => void): void {
-  unlessFault(countOrder)
+function beyondLimit(startOrder: StartOrder): Promise<void> {
+  return Promise.try(startOrder).catch(withoutFault)
 }

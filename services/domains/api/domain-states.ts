@@ -40,6 +40,10 @@ const domainState = v.object({
     v.optional(v.array(v.string())),
     'The sites that its hosts show, if the edge serves it and the caller may read its records.',
   ),
+  awaitingCertificate: about(
+    v.optional(v.array(v.string())),
+    'The hosts whose first certificate a private network has yet to get, if the caller may read the records.',
+  ),
   problem: about(v.optional(v.string()), 'What is wrong, as a phrase that follows the name of the domain.'),
 })
 
