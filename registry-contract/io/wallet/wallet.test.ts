@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { TestNetwork } from '../../built-in/io/testing-network.ts'
 import { privateChainIds } from '../../deployment/known-chains.ts'
 import type { Rpc } from '../json-rpc.ts'
+import { NameTransactions } from './name-transactions.ts'
 import { createWallet } from './wallet.ts'
 
 /** Returns how often a wallet sends to an endpoint that refuses the nonce 30 times, and then the call itself. */
@@ -25,6 +27,17 @@ async function attemptsWith(chainId: number, nonceAfter: (refusals: number) => n
   await assert.rejects(wallet.send({ to: wallet.address, data: '0x' }), /refused the transaction/)
   return attempts
 }
+
+test('sixteen wallets with one key all register their name', async () => {
+  await using network = await TestNetwork.found()
+  const register = async (_: unknown, i: number) => {
+    const wallet = await network.edges[0]!.wallet()
+    const names = new NameTransactions({ wallet, addresses: network.addresses })
+    await names.register(`site-${i}`)
+    assert.equal((await names.record(`site-${i}`)).owner, names.address)
+  }
+  await Promise.all(Array.from({ length: 16 }, register))
+})
 
 const rows: [what: string, chainId: number, nonceAfter: (refusals: number) => number, attempts: number][] = [
   ['in a private network, a wallet tries as long as others win the nonce', privateChainIds.first, n => n, 31],
