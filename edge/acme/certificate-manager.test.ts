@@ -344,7 +344,7 @@ describe('the certificate manager', () => {
   test('requests to other edges do not wait for the orders of this one', async () => {
     const { certificates, served, certificateFor } = world({
       obtain: async (host, _old, begin) =>
-        host === 'a.example' ? certificateFor(host) : Promise.try(begin).then(() => new Promise(() => {})),
+        host === 'a.example' ? certificateFor(host) : begin().then(() => new Promise(() => {})),
     })
     for (const host of hostNames(20)) {
       served.add(host)
@@ -386,7 +386,7 @@ describe('the certificate manager', () => {
     assert.deepEqual([started.length, new Set(started).size], [301, 301])
   })
 
-  test('without a visitor, a failing host is ordered twice an hour, and an outage costs eight orders a check', async () => {
+  test('an outage costs eight orders a check, and two an hour for a host without visitors', async () => {
     const hosts = hostNames(20)
     const tried: string[] = []
     const { certificates, served, pass } = world({

@@ -38,7 +38,7 @@ export interface EarlierOrder {
 }
 
 /** Waits for a slot, and counts the order. Fault certificate/refused if the hourly limit is reached. */
-export type StartOrder = () => void | Promise<void>
+export type StartOrder = () => Promise<void>
 
 export interface CertificateManagerOptions {
   /** Whether `host`, which may be a wildcard, is served here now. Must be cheap, because clients choose the name. */

@@ -83,7 +83,7 @@ cdn.test NS ns.cdn.test.\nns.cdn.test A ${state.suffixServer}\nca.test A 198.51.
     await orders.open()
     const fail = (name = host, replaces?: string): Promise<string> =>
       orders
-        .obtain(name, replaces, () => {})
+        .obtain(name, replaces, async () => {})
         .then(
           () => assert.fail('no certificate is issued'),
           (error: Error) => error.message,
@@ -187,7 +187,7 @@ test('no first order is made by a method that CAA records forbid', async t => {
     parentRecords: allow('http-01'),
   })
   await assert.rejects(
-    orders.obtain(host, undefined, () => {}),
+    orders.obtain(host, undefined, async () => {}),
     { message: /by dns-01/, details: { awaitsDns: true } },
     'the delegation ends this wait',
   )

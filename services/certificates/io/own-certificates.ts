@@ -167,6 +167,6 @@ class OrderedCertificates implements OwnCertificates {
 }
 
 /** Ignores the hourly limit, so that visitors who exhaust it cannot block the server's own certificates. */
-function beyondLimit(startOrder: StartOrder): Promise<void> {
-  return Promise.try(startOrder).catch(withoutFault)
+async function beyondLimit(startOrder: StartOrder): Promise<void> {
+  await startOrder().catch(withoutFault)
 }
