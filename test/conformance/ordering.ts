@@ -55,7 +55,7 @@ const orders = new AcmeOrders({
   totalMs: 60_000,
 })
 console.log(JSON.stringify(await orders.open()))
-const { chain } = await orders.obtain(host, undefined, () => {})
+const { chain } = await orders.obtain(host, undefined, async () => {})
 await orders.stored(host)
 console.log(chain)
 talk.close()
