@@ -6,7 +6,7 @@ import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
-import { chromium } from 'playwright-core'
+import { chromium, type Locator } from 'playwright-core'
 import { parseDocument } from 'yaml'
 import { eventually } from '../../base/io/eventually.ts'
 import { writeWhole } from '../../base/io/file.ts'
@@ -269,6 +269,46 @@ test('a household edits rules and clients on the page', { skip }, async t => {
   assert.equal(await lookUp('games.example', '127.0.0.7'), '0.0.0.0')
   await expectAccessible(page)
 
+  const [tablet, added] = ['Tablet', 'New client'].map(name => page.getByRole('region', { name })) as [
+    Locator,
+    Locator,
+  ]
+  assert.equal(await added.getByLabel('Its own rules').inputValue(), '')
+  await added.getByLabel('Name', { exact: true }).fill('Twin')
+  await added.getByLabel('Addresses').fill('127.0.0.7/32')
+  await added.getByRole('button', { name: 'Add client' }).click()
+  await added.getByText('only the first applies').waitFor()
+
+  const rules = tablet.getByLabel('Its own rules')
+  const save = tablet.getByRole('button', { name: 'Save' })
+  assert.ok(await save.isDisabled())
+  await rules.fill('games.example\nchat.example')
+  await tablet.getByLabel('Safe search').selectOption('false')
+  await page.getByRole('link', { name: 'Lists' }).click()
+  await page.getByRole('textbox', { name: 'Local records' }).fill('192.168.1.13 http://cam.lan')
+  await page.getByRole('button', { name: 'Save local records' }).click()
+  await page.getByText('is not an address with host names').waitFor()
+  await page.getByRole('link', { name: 'Clients' }).click()
+  await tablet.getByText('Not saved yet.').waitFor()
+  assert.equal(await tablet.getByLabel('Safe search').inputValue(), 'false')
+  await save.click()
+  await tablet.getByText('Not saved yet.').waitFor({ state: 'detached' })
+  await page.getByText('Tablet is saved.').waitFor()
+  assert.equal(await lookUp('chat.example', '127.0.0.7'), '0.0.0.0')
+
+  await page.reload()
+  await rules.fill('games.example\nmine.example')
+  const body = JSON.stringify({ name: 'theirs.example', isBlocked: true, client: 'Tablet' })
+  assert.equal((await fetch(new URL('/rule', url), { method: 'POST', body })).status, 200)
+  for (const name of ['Lists', 'Clients']) await page.getByRole('link', { name }).click()
+  await save.click()
+  await tablet.getByText('was changed elsewhere').waitFor()
+  assert.equal(await rules.inputValue(), 'games.example\nmine.example')
+  assert.equal(await lookUp('theirs.example', '127.0.0.7'), '0.0.0.0')
+  const question = page.waitForEvent('dialog').then(dialog => dialog.dismiss().then(() => dialog.message()))
+  await tablet.getByRole('button', { name: 'Remove' }).click()
+  assert.match(await question, /^Remove Tablet with its rules/)
+
   await page.getByRole('link', { name: 'Forwarders' }).click()
   const testLine = async (line: string): Promise<void> => {
     await page.getByLabel('One forwarder a line').fill(line)
@@ -286,9 +326,9 @@ test('a household edits rules and clients on the page', { skip }, async t => {
   await page.getByText('Saved and applied.').waitFor()
 
   await page.getByRole('link', { name: 'Queries' }).click()
-  await page.getByText('from Tablet').waitFor()
+  await page.getByText('from Tablet').first().waitFor()
   await page.getByLabel('Search').fill('ads')
-  await page.getByText('from Tablet').waitFor({ state: 'detached' })
+  await page.getByText('from Tablet').first().waitFor({ state: 'detached' })
   await page.getByRole('button', { name: 'Unblock ads1.example for all devices' }).click()
   await page.getByText('Unblocked for all devices.').waitFor()
   assert.equal(await lookUp('ads1.example'), '')
@@ -318,4 +358,13 @@ test('a household edits rules and clients on the page', { skip }, async t => {
   await page.getByRole('button', { name: 'Pause', exact: true }).click()
   await page.getByRole('button', { name: 'Block again for Tablet' }).waitFor()
   assert.deepEqual([await lookUp('www.example', '127.0.0.7'), await lookUp('www.example')], ['', '0.0.0.0'])
+
+  await page.getByRole('link', { name: 'Clients' }).click()
+  await page.getByLabel('New password').fill('correct horse')
+  await page.getByRole('button', { name: 'Set password' }).click()
+  await page.getByText('The password is set.').waitFor()
+  await page.getByRole('link', { name: 'Overview' }).click()
+  await page.getByRole('button', { name: 'Sign out' }).click()
+  await page.getByRole('link', { name: 'Sign in' }).click()
+  await page.getByLabel('Password').waitFor()
 })

@@ -3,10 +3,11 @@
 import { useState } from 'preact/hooks'
 import type { Client } from '../../../local-resolver/api/settings.ts'
 import { Problem } from '../controls/states.tsx'
+import { toast } from '../controls/toasts.tsx'
 import { ServiceField } from './blocked-services.tsx'
 import { Devices } from './devices.tsx'
 import { useSettings } from './lists.tsx'
-import { linesIn, onForm, useChange } from './page-state.tsx'
+import { linesIn, onForm, useChange, useDraft } from './page-state.tsx'
 import { PauseForm } from './pause.tsx'
 import { ScheduleFields, schedulesToSave, unlessEmpty } from './schedule-fields.tsx'
 import { PasswordForm } from './sign-in.tsx'
@@ -21,7 +22,7 @@ export function Clients() {
     <div class="grid">
       <Devices clients={clients} />
       {clients.map(client => (
-        <ClientForm key={JSON.stringify(client)} client={client} all={clients} />
+        <ClientForm key={client.name} client={client} all={clients} />
       ))}
       <ClientForm all={clients} />
       <PasswordForm />
@@ -29,41 +30,45 @@ export function Clients() {
   )
 }
 
+const noClient: Client = { name: '', addresses: [], usesCommonLists: true, block: [], rules: [] }
+/** Services and schedules have no names, and report their own changes. */
+const hasName = ({ target }: Event): boolean => (target as HTMLInputElement).name !== ''
+
 /** Without `client`, the form adds one. */
 function ClientForm({ client, all }: { readonly client?: Client; readonly all: readonly Client[] }) {
   const change = useChange()
-  const [safeSearch, setSafeSearch] = useState(`${client?.safeSearch ?? ''}`)
-  const [services, setServices] = useState(client?.blockServices ?? [])
-  const [schedules, setSchedules] = useState(client?.schedules ?? [])
+  const [draft, setDraft] = useDraft<{ typed: Client; basedOn: Client }>(`client ${client?.name ?? ''}`)
+  const { typed, basedOn } = draft ?? { typed: client ?? noClient, basedOn: client ?? noClient }
   const [isPausing, setPausing] = useState(false)
-  const saveAll = (clients: readonly Client[]) =>
-    change.run('/settings', { clients, expected: { clients: all } })
-  const save = onForm(async (field, form) => {
-    const typed: Client = {
-      ...client,
+  const set = (changes: Partial<Client>): void => setDraft({ typed: { ...typed, ...changes }, basedOn })
+  const edit = onForm(field =>
+    set({
       name: field('name').trim(),
-      addresses: field('addresses')
-        .split(/[\s,]+/)
-        .filter(Boolean),
+      addresses: field('addresses').match(/[^\s,]+/g) ?? [],
       usesCommonLists: field('common') !== '',
       block: linesIn(field('block')),
       rules: linesIn(field('rules')),
       unblock: unlessEmpty(linesIn(field('unblock'))),
-      safeSearch: safeSearch === '' ? undefined : safeSearch === 'true',
+      safeSearch: field('safeSearch') === '' ? undefined : field('safeSearch') === 'true',
       usesCommonServices: field('commonServices') === '' ? false : undefined,
-      blockServices: unlessEmpty(services),
-      schedules: unlessEmpty(schedulesToSave(schedules)),
-    }
-    const clients = client ? all.map(other => (other.name === client.name ? typed : other)) : [...all, typed]
-    if ((await saveAll(clients)) === undefined || client !== undefined) return
-    form.reset()
-    setSafeSearch('')
-    setServices([])
-    setSchedules([])
+    }),
+  )
+  const replacedBy = (own: Client[]) => all.flatMap(other => (other === client ? own : other))
+  const saveAll = async (clients: readonly Client[], done: string): Promise<boolean> => {
+    if (!(await change.run('/settings', { clients, expected: { clients: replacedBy([basedOn]) } })))
+      return false
+    setDraft(undefined)
+    toast(done)
+    return true
+  }
+  const save = onForm(async (_, form) => {
+    const saved = { ...typed, schedules: unlessEmpty(schedulesToSave(typed.schedules ?? [])) }
+    const clients = client ? replacedBy([saved]) : [...all, saved]
+    if ((await saveAll(clients, `${saved.name} is saved.`)) && !client) form.reset()
   })
   const remove = () =>
-    confirm(`Remove ${client?.name} with its rules and schedules?`) &&
-    saveAll(all.filter(({ name }) => name !== client?.name))
+    confirm(`Remove ${basedOn.name} with its rules and schedules?`) &&
+    saveAll(replacedBy([]), `${basedOn.name} is removed.`)
   return (
     <section aria-label={client?.name ?? 'New client'}>
       <div class="heading">
@@ -80,23 +85,23 @@ function ClientForm({ client, all }: { readonly client?: Client; readonly all: r
         )}
       </div>
       {client && isPausing && <PauseForm client={client.name} onDone={() => setPausing(false)} />}
-      <form onSubmit={save}>
+      <form key={JSON.stringify(basedOn)} onInput={event => hasName(event) && edit(event)} onSubmit={save}>
         <label class="fills">
           Name
-          <input name="name" defaultValue={client?.name} placeholder="Family tablet" required />
+          <input name="name" defaultValue={typed.name} maxLength={60} placeholder="Family tablet" required />
         </label>
         <label class="fills">
           Hardware addresses, IP addresses or networks
           <input
             name="addresses"
-            defaultValue={client?.addresses.join(', ')}
+            defaultValue={typed.addresses.join(', ')}
             placeholder="3a:5c:91:0e:77:b2"
             required
           />
         </label>
         <label>
           Safe search
-          <select value={safeSearch} onChange={event => setSafeSearch(event.currentTarget.value)}>
+          <select name="safeSearch" value={`${typed.safeSearch ?? ''}`}>
             {Object.entries(safeSearchChoices).map(([value, text]) => (
               <option key={value} value={value}>
                 {text}
@@ -104,29 +109,29 @@ function ClientForm({ client, all }: { readonly client?: Client; readonly all: r
             ))}
           </select>
         </label>
-        <ServiceField ids={services} onChange={setServices} />
-        <ScheduleFields schedules={schedules} onChange={setSchedules} />
+        <ServiceField ids={typed.blockServices ?? []} onChange={blockServices => set({ blockServices })} />
+        <ScheduleFields schedules={typed.schedules ?? []} onChange={schedules => set({ schedules })} />
         <label class="lines">
           Its own rules: ||example.com^ blocks a whole site, example.com only that name
-          <textarea name="rules" rows={3} spellcheck={false} defaultValue={client?.rules.join('\n')} />
+          <textarea name="rules" rows={3} spellcheck={false} defaultValue={typed.rules.join('\n')} />
         </label>
         <label class="lines">
           URLs of its own block lists
-          <textarea name="block" rows={2} spellcheck={false} defaultValue={client?.block.join('\n')} />
+          <textarea name="block" rows={2} spellcheck={false} defaultValue={typed.block.join('\n')} />
         </label>
         <label class="lines">
           URLs of its own lists of exceptions
-          <textarea name="unblock" rows={1} spellcheck={false} defaultValue={client?.unblock?.join('\n')} />
+          <textarea name="unblock" rows={1} spellcheck={false} defaultValue={typed.unblock?.join('\n')} />
         </label>
         <label class="check lines">
-          <input name="common" type="checkbox" defaultChecked={client?.usesCommonLists ?? true} />
+          <input name="common" type="checkbox" defaultChecked={typed.usesCommonLists} />
           The common lists and rules apply too
         </label>
         <label class="check lines">
-          <input name="commonServices" type="checkbox" defaultChecked={client?.usesCommonServices ?? true} />
+          <input name="commonServices" type="checkbox" defaultChecked={typed.usesCommonServices ?? true} />
           The common services are blocked too
         </label>
-        <button type="submit" class="main" disabled={change.isRunning}>
+        <button type="submit" class="main" disabled={change.isRunning || !draft}>
           {client ? 'Save' : 'Add client'}
         </button>
         {client && (
@@ -134,6 +139,7 @@ function ClientForm({ client, all }: { readonly client?: Client; readonly all: r
             Remove
           </button>
         )}
+        {draft && <span class="warning">Not saved yet.</span>}
       </form>
       <Problem text={change.problem} />
     </section>

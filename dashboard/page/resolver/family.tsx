@@ -6,7 +6,7 @@ import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { Problem } from '../controls/states.tsx'
 import { ServiceField } from './blocked-services.tsx'
 import { useSettings } from './lists.tsx'
-import { onForm, useChange, usePage } from './page-state.tsx'
+import { onForm, useChange, useDraft, usePage } from './page-state.tsx'
 import { ScheduleFields, schedulesToSave } from './schedule-fields.tsx'
 import { TimeZoneField } from './time-zone.tsx'
 
@@ -25,9 +25,9 @@ export function Family() {
 
 function FamilyForm({ settings }: { readonly settings: EditableSettings }) {
   const change = useChange()
-  const [changes, setChanges] = useState<Changes>()
+  const [changes, setChanges] = useDraft<Changes>('family')
   /** The values on which `changes` are based. */
-  const [expected, setExpected] = useState<Changes>()
+  const [expected, setExpected] = useDraft<Changes>('family before')
   const [isSaved, setSaved] = useState(false)
   const { safeSearch, blockServices, schedules, timeZone } = { ...settings, ...changes }
   const set = <Key extends keyof Changes>(key: Key, value: Changes[Key]): void => {

@@ -5,7 +5,7 @@ import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { Problem } from '../controls/states.tsx'
 import { msText } from '../format-text.ts'
 import { useSettings } from './lists.tsx'
-import { linesIn, onForm, useChange, usePage } from './page-state.tsx'
+import { linesIn, onForm, useChange, useDraft, usePage } from './page-state.tsx'
 
 type Reports = ResolverStatus['forwarders']
 
@@ -64,7 +64,7 @@ export function Forwarders() {
 
 function ForwarderForm({ saved }: { readonly saved: readonly string[] }) {
   const change = useChange()
-  const [typed, setTyped] = useState<{ readonly text: string; readonly basedOn: readonly string[] }>()
+  const [typed, setTyped] = useDraft<{ text: string; basedOn: readonly string[] }>('forward')
   const [tested, setTested] = useState<Reports>()
   const [isSaved, setSaved] = useState(false)
   const { text, basedOn } = typed ?? { text: saved.join('\n'), basedOn: saved }

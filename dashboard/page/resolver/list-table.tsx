@@ -108,6 +108,7 @@ function ListRow({ list, settings, change, update }: ListRowProps) {
   )
   const without = (files: readonly string[]): string[] => files.filter(other => other !== file)
   const remove = async (): Promise<void> => {
+    if (!confirm(`Remove the list ${title ?? file}?`)) return
     const isShared = settings.clients.some(client =>
       [...client.block, ...(client.unblock ?? [])].includes(file),
     )

@@ -6,7 +6,7 @@ import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { Problem } from '../controls/states.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { ListTable } from './list-table.tsx'
-import { linesIn, onForm, useChange, usePage } from './page-state.tsx'
+import { linesIn, onForm, useChange, useDraft, usePage } from './page-state.tsx'
 
 export function useSettings() {
   return useAnswer<EditableSettings>('/settings', '', usePage().round)
@@ -53,7 +53,7 @@ interface LinesFormProps {
 
 function LinesForm({ name, lines, title, example, children }: LinesFormProps) {
   const change = useChange()
-  const [typed, setTyped] = useState<{ readonly text: string; readonly basedOn: readonly string[] }>()
+  const [typed, setTyped] = useDraft<{ readonly text: string; readonly basedOn: readonly string[] }>(name)
   const [isSaved, setSaved] = useState(false)
   const save = onForm(async field => {
     const body = { [name]: linesIn(field('lines')), expected: { [name]: typed?.basedOn ?? lines } }

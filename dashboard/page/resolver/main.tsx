@@ -4,6 +4,7 @@ import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { Message, Problem } from '../controls/states.tsx'
+import { Toasts } from '../controls/toasts.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { Clients } from './clients.tsx'
 import { Family } from './family.tsx'
@@ -63,6 +64,7 @@ function ResolverPage() {
         <Problem text={problem && 'The resolver does not answer. Is it still running?'} retry={retry} />
         {status && <Banner />}
         {status && <Content />}
+        <Toasts />
       </main>
     </PageContext>
   )

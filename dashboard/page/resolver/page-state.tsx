@@ -4,6 +4,7 @@ import { createContext } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { send } from '../api.ts'
+import { useRound } from '../use-polling.tsx'
 
 interface PageState {
   readonly status: ResolverStatus
@@ -43,6 +44,18 @@ export function useChange(): Change {
     }
   }
   return { isRunning, problem, run }
+}
+
+const drafts = new Map<string, unknown>()
+
+/** As `useState`, for unsaved input, which outlasts a change of tab and the end of a session. */
+export function useDraft<Draft>(key: string) {
+  const [, redraw] = useRound()
+  const set = (draft: Draft | undefined): void => {
+    drafts.set(key, draft)
+    redraw()
+  }
+  return [drafts.get(key) as Draft | undefined, set] as const
 }
 
 /** Returns a handler that gets the texts of the form's fields by their names. */

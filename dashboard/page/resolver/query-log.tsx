@@ -153,9 +153,10 @@ function QueryRow({ row }: { readonly row: Found['queries'][number] }) {
           {type}
           {client && ` from ${label || (device ? `${device} (${client})` : client)}`}
         </span>
+        {isBlocked && <div class="soft">{source}</div>}
       </td>
       <td class={`optional breaks ${colour}`}>
-        {isBlocked ? source : answerText(row)} <span class="soft">{!isBlocked && source}</span>
+        {isBlocked ? 'blocked' : answerText(row)} <span class="soft">{!isBlocked && source}</span>
       </td>
       <td class="number optional">{msText(tookMs)}</td>
     </RuleRow>

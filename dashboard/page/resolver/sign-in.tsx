@@ -1,7 +1,7 @@
 // The sign-in, and the form that sets its password.
 
-import { useState } from 'preact/hooks'
 import { Problem } from '../controls/states.tsx'
+import { toast } from '../controls/toasts.tsx'
 import { keepSession, readSession } from '../wallet/session.ts'
 import { onForm, useChange, usePage } from './page-state.tsx'
 
@@ -41,7 +41,8 @@ export function SignIn() {
 export function SignOut() {
   const { isAdmitted } = usePage().status.access
   const change = useChange()
-  if (!isAdmitted || readSession().token === undefined) return null
+  if (!isAdmitted) return <a href="#queries">Sign in</a>
+  if (readSession().token === undefined) return null
   return (
     <button type="button" onClick={() => change.run('/sign-out').then(() => keepSession({}))}>
       Sign out
@@ -53,14 +54,14 @@ export function PasswordForm() {
   const { status, refresh } = usePage()
   const { hasPassword } = status.access
   const change = useChange()
-  const [isSaved, setSaved] = useState(false)
   const save = onForm(async (field, form) => {
     const body = { password: field('password') }
     const isChanged = (await change.run('/password', body)) !== undefined
     // The new password applies to this page too.
     const answer = isChanged ? await change.run<{ token: string }>('/sign-in', body) : undefined
     if (answer !== undefined) keepSession({ token: answer.token })
-    setSaved(isChanged)
+    // This form is gone while the old session has ended.
+    if (isChanged) toast('The password is set.')
     refresh()
     form.reset()
   })
@@ -81,7 +82,6 @@ export function PasswordForm() {
           Set password
         </button>
       </form>
-      {isSaved && <p class="good">The password is set.</p>}
       <Problem text={change.problem} />
     </section>
   )

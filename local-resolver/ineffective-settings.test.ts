@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ineffectiveSettings } from './ineffective-settings.ts'
+
+function mistakesOf(...addresses: string[]): number {
+  const clients = addresses.map(name => ({
+    name,
+    addresses: [name],
+    usesCommonLists: true,
+    block: [],
+    rules: [],
+  }))
+  return ineffectiveSettings({ clients }).length
+}
+
+test('finds a client that an earlier one hides', () => {
+  assert.equal(mistakesOf('10.0.0.1', '10.0.0.1'), 1)
+  assert.equal(mistakesOf('10.0.0.1', '10.0.0.1/32'), 1)
+  assert.equal(mistakesOf('10.0.0.0/8', '10.0.1.0/24'), 1)
+  assert.equal(mistakesOf('fd00::/48', 'FD00:0:0:1::/64'), 1)
+  assert.equal(mistakesOf('3a:5c:91:0e:77:b2', '3A-5C-91-0E-77-B2'), 1)
+})
+
+test('accepts an address within a network, and a network before a larger one', () => {
+  assert.equal(mistakesOf('10.0.0.0/8', '10.0.0.1'), 0)
+  assert.equal(mistakesOf('10.0.0.1', '10.0.0.0/24', '10.0.0.0/8', '::/0'), 0)
+})
