@@ -1,15 +1,18 @@
 // Shows the sites of a devnet in every browser of this machine, without a change to its settings: browsers and curl
 // resolve each name below `localhost` to this machine (RFC 6761 §6.3), so `mysite.localhost` stands for `mysite.inxt`.
 //
-// A request goes to the first edge that accepts it, with the host name of the site. Functions see the name that the
-// browser used, because frameworks compare it with the Origin of a form.
+// A request goes to the first edge in DNS that accepts it, with the host name of the site. Functions see the name that
+// the browser used, because frameworks compare it with the Origin of a form.
 
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
+import { realClock } from '../../base/io/clock.ts'
 import { http } from '../../base/io/node-http.ts'
 import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
+import { isLeftOut } from '../../client/checks/named-edges.ts'
+import { edgeReports } from '../../client/edges/status.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { localHostField } from '../../services/functions/io/function-requests.ts'
 
@@ -17,6 +20,7 @@ export interface LocalSites extends AsyncDisposable {
   readonly port: number
 }
 
+const orderMs = 1000
 const hostPattern = /^((?:[a-z0-9-]+\.)+)localhost(?::\d+)?$/i
 
 /** Takes a free port if another program uses `port`. */
@@ -25,9 +29,10 @@ export async function serveOnLocalhost(
   suffix: string,
   edges: readonly NetworkEdge[],
 ): Promise<LocalSites> {
+  const ordered = followDns(edges)
   const server = http.createServer({ maxHeaderSize: relayedHeadBytesMax }, (incoming, response) => {
     const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
-    if (site !== undefined) return forward(incoming, response, `${site}${suffix}`, edges)
+    if (site !== undefined) return forward(incoming, response, `${site}${suffix}`, ordered())
     response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' })
     response.end(`Sites of this devnet are at http://NAME.localhost:${incoming.socket.localPort}/\n`)
   })
@@ -37,7 +42,7 @@ export async function serveOnLocalhost(
     socket.on('error', () => {}).on('close', () => upgraded.delete(socket))
     if (head.length > 0) socket.unshift(head)
     const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
-    tunnel(incoming, socket, `${site}${suffix}`, site === undefined ? [] : edges)
+    tunnel(incoming, socket, `${site}${suffix}`, site === undefined ? [] : ordered())
   })
   const listen = (at: number) => once(server.listen(at, '127.0.0.1'), 'listening')
   await listen(port).catch(() => listen(0))
@@ -48,6 +53,22 @@ export async function serveOnLocalhost(
       server.closeAllConnections()
       for (const socket of upgraded) socket.destroy()
     },
+  }
+}
+
+/** Returns a function that puts last the edges that DNS has left out lately. A request never waits for their status. */
+function followDns(edges: readonly NetworkEdge[]): () => readonly NetworkEdge[] {
+  let ordered = edges
+  let nextAt = 0
+  const read = async (): Promise<void> => {
+    nextAt = realClock.now() + orderMs
+    const statuses = (await edgeReports({ edges })).map(({ status }) => status)
+    const rank = ({ address }: NetworkEdge): number => Number(isLeftOut(address, statuses))
+    ordered = edges.toSorted((a, b) => rank(a) - rank(b))
+  }
+  return () => {
+    if (realClock.now() >= nextAt) void read()
+    return ordered
   }
 }
 

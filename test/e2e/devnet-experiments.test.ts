@@ -9,6 +9,7 @@ import { trialMsMax } from '../../cli/devnet/experiments/trial.ts'
 import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 import { inspectWithPhone } from './owner-pages.ts'
 import { allServe } from './suite-devnet.ts'
@@ -130,6 +131,16 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
     await expectCell('Process', edge, text => text === 'lying')
     await expectCell('DNS', edge, text => text === 'dropped')
     await inspectWithPhone(page, 'experiment-reputation')
+    const { edges, localhostPort } = await devnet.network()
+    await until('a visit below localhost avoids the edge', deadlineMs, async () => {
+      const { status, headers } = await fetchSite(
+        { address: '127.0.0.1', httpPort: localhostPort! },
+        'welcome.localhost',
+        '/',
+      )
+      const served = edges.find(({ address }) => address === headers['x-inxt-edge'])
+      return (status === 200 && served !== undefined && served.number !== edge) || undefined
+    })
   })
 
   test('each experiment can be undone', async () => {

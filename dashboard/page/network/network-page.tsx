@@ -46,7 +46,7 @@ export function NetworkPage() {
           title="Which edges does a client get?"
           note={
             isDevnet &&
-            'The first running edge answers, with its own ratings. They can differ from the lowest ones above.'
+            'One of the edges answers, with its own ratings. They can differ from the lowest ones above.'
           }
         >
           <Answer {...dns} />

@@ -119,6 +119,7 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
       {details?.expectedUntil && (
         <p>If this use continues, the balance lasts until {dayText(details.expectedUntil)}.</p>
       )}
+      {details && <p>Only visits to the edges below are billed. "Choose edges again" may add others.</p>}
       {!details && <p>"Show sites and edges" adds the use that edges have not billed yet.</p>}
       <SpendingTable address={address} spending={details?.spending ?? spending} />
       {details && (
