@@ -171,15 +171,16 @@ test('whoever may sets a secret, which stays valid between edges when its signer
   const edge = createEdge()
   const stored: unknown[] = []
   const secrets = { set: async (_: string, json: unknown) => void stored.push(json) } as SiteSecrets
-  const routes = secretRoutes(edge.host, secrets)
-  const signed = (wallet: Wallet): SiteSecret => {
-    const secret = { key: 'KEY', value: 'text', at: 1, network }
+  const routes = secretRoutes(edge.host, secrets, async () => ['DB'])
+  const signed = (wallet: Wallet, key = 'KEY'): SiteSecret => {
+    const secret = { key, value: 'text', at: 1, network }
     return { ...secret, signature: wallet.signMessageSync(secretText('shop', secret)) }
   }
-  const set = (wallet: Wallet) =>
-    callRoute(routes, publisherApi.setSecret, { params, body: JSON.stringify(signed(wallet)) })
+  const set = (wallet: Wallet, key?: string) =>
+    callRoute(routes, publisherApi.setSecret, { params, body: JSON.stringify(signed(wallet, key)) })
   const [key, other] = [edge.newKey(['secrets']).wallet, edge.newKey(['publish']).wallet]
   for (const wallet of [admin, publisher, key]) await set(wallet)
+  await assert.rejects(set(admin, 'DB'), /binds DB/)
   edge.state.isCutOff = true
   await assert.rejects(set(publisher), { code: 'net/unreachable' })
   edge.state.isCutOff = false

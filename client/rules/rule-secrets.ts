@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'
-import { cookieKeyOf, type PasswordRule } from '../../edge/rules/password-cookie.ts'
+import { cookieKeyOf, type PasswordRule, secretsOfRule } from '../../edge/rules/password-cookie.ts'
 import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { secretPrefix } from './password-rules.ts'
@@ -12,8 +12,7 @@ const loadSecrets = () => import('../functions/site-secrets.ts')
 
 /** Returns the names of the secrets that a rule needs. */
 function secretsOf(rule: SiteRule | undefined): string[] {
-  if (rule?.action !== 'password') return []
-  return rule.form ? [rule.secret, cookieKeyOf(rule.secret)] : [rule.secret]
+  return rule?.action === 'password' ? secretsOfRule(rule) : []
 }
 
 /**

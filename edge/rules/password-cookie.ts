@@ -21,6 +21,9 @@ const tagOf = memoized(secret => hash('sha256', secret).slice(0, 8))
 /** Returns the name of the secret that signs the cookies for the passwords in `secret`. */
 export const cookieKeyOf = (secret: string): string => `RULE_COOKIE_KEY_${tagOf(secret).toUpperCase()}`
 
+export const secretsOfRule = ({ secret, form }: PasswordRule): string[] =>
+  form ? [secret, cookieKeyOf(secret)] : [secret]
+
 export const isPasswordCookie = (cookie: string): boolean =>
   cookie.startsWith(namePrefix) || cookie.startsWith(`__Host-${namePrefix}`)
 
@@ -42,8 +45,8 @@ function macOf(context: RequestContext, { secret }: PasswordRule, secrets: Secre
 }
 
 /** Returns the name of a secret that the rule needs, and that is not set. */
-export function missingSecret({ secret, form }: PasswordRule, secrets: Secrets): string | undefined {
-  return (form ? [secret, cookieKeyOf(secret)] : [secret]).find(name => !Object.hasOwn(secrets, name))
+export function missingSecret(rule: PasswordRule, secrets: Secrets): string | undefined {
+  return secretsOfRule(rule).find(name => !Object.hasOwn(secrets, name))
 }
 
 export function hasValidCookie(

@@ -25,6 +25,7 @@ import { functionService } from './io/share-functions.ts'
 import { LiveMigrations } from './live-migrations.ts'
 import { envOf } from './load-program.ts'
 import { objectRoutes } from './objects/object-routes.ts'
+import { bindingsOf } from './options-file.ts'
 import { readOptions } from './read-options.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { requireAdmitted, secretRoutes } from './secret-routes.ts'
@@ -134,21 +135,22 @@ export async function openFunctions(
     if (options === undefined || options.secrets.length === 0) return false
     return envOf(options, await secrets.reread(label)).missing.length > 0
   }
-  const boundBuckets = async (label: string): Promise<string[]> => {
+  const liveOptions = async (label: string) => {
     const root = sites.rootOf(label)
-    const options =
-      root === undefined ? undefined : await functions.declaredBy({ label, root }).catch(withoutFault)
-    return Object.values(options?.buckets ?? {})
+    return root === undefined ? undefined : await functions.declaredBy({ label, root }).catch(withoutFault)
   }
+  const boundBuckets = async (label: string) => Object.values((await liveOptions(label))?.buckets ?? {})
+  const boundDatabases = async (label: string) =>
+    Object.values((await liveOptions(label))?.databases ?? {}).map(({ name }) => name)
   return {
     privateVersions: functions.privateVersions,
     functions: functionService(functions, { nearest, connect }),
     routes: {
-      ...secretRoutes(host, secrets),
+      ...secretRoutes(host, secrets, async label => bindingsOf(await liveOptions(label))),
       ...storeCheckRoute(host, checkedStores, lacksSecret),
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf, boundBuckets),
-      ...databaseRoutes(host, databasesOf),
+      ...databaseRoutes(host, databasesOf, boundDatabases),
       ...smokeTestRoute(host, { files, functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
     },
   }

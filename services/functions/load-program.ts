@@ -14,7 +14,7 @@ import { routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
 import { isEnvName } from '../../registry-contract/signed/site-secret.ts'
 import { migrationBytesOf } from '../key-value/api/database-options.ts'
 import type { SiteFiles } from '../site-files.ts'
-import type { FunctionOptions, SecretValues } from './options-file.ts'
+import { bindingsOf, type FunctionOptions, type SecretValues } from './options-file.ts'
 import { readOptions } from './read-options.ts'
 import { RouteTable, type Routing, routesOf } from './route-table.ts'
 
@@ -84,10 +84,7 @@ async function withoutTypes(
 /** Returns the values that functions read, and the declared secrets that are not among them. */
 export function envOf(options: FunctionOptions, secrets: SecretValues, isPreview = false) {
   // A secret is set apart from a version, so it must not replace one of its bindings.
-  const bindings = [
-    ...options.kv,
-    ...Object.keys({ ...options.databases, ...options.buckets, ...options.services }),
-  ]
+  const bindings = bindingsOf(options)
   const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name) && !bindings.includes(name))
   const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
   return { env, missing: options.secrets.filter(name => !Object.hasOwn(env, name)) }

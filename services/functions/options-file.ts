@@ -47,6 +47,16 @@ export interface SecretValues {
 
 export const noSecrets: SecretValues = { version: '', values: {} }
 
+/** Returns the names in `env` that no secret replaces. */
+export function bindingsOf({
+  kv = [],
+  databases,
+  buckets,
+  services,
+}: Partial<FunctionOptions> = {}): string[] {
+  return [...kv, ...Object.keys({ ...databases, ...buckets, ...services })]
+}
+
 const keys = [
   'compatibilityDate',
   'compatibilityFlags',

@@ -5,6 +5,7 @@
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { secretsOfRule } from '../../edge/rules/password-cookie.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import { parseSecret, secretsPurpose, signerOfSecret } from '../../registry-contract/signed/site-secret.ts'
 import type { Host } from '../host.ts'
@@ -12,19 +13,33 @@ import { replicasMax } from '../key-value/replicated-values.ts'
 import { publisherApi } from '../publish/api/publisher.ts'
 import { jsonOf, type SiteSecrets } from './site-secrets.ts'
 
+type BoundBy = (label: string) => Promise<readonly string[]>
+
 const withCopies = v.object({ copies: v.pipe(v.number(), v.integer(), v.minValue(1)) })
 
-export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
+export function secretRoutes(host: Host, secrets: SiteSecrets, boundBy: BoundBy): Routes {
   return {
     ...serve(publisherApi.secretNames, host.publishers, async ({ params }) => ({
       secrets: await secrets.list(params.name),
     })),
     ...serve(publisherApi.setSecret, secretSigners(host), async ({ params, caller: { json } }) => {
+      const { key, value } = parseSecret(json)!
+      if (value === null) requireUnneeded(host, params.name, key)
+      else if ((await boundBy(params.name)).includes(key))
+        throw new Fault('input/invalid', `the live version binds ${key}, so the secret needs another name`)
       const wanted = v.is(withCopies, json) ? json.copies : 1
       await secrets.set(params.name, json, Math.min(wanted, replicasMax, possibleReplicas(host, params.name)))
       return {}
     }),
   }
+}
+
+/** Without its secrets, a password rule refuses every visitor. */
+function requireUnneeded({ siteRules }: Host, label: string, key: string): void {
+  const packed = siteRules.of(label)
+  for (const { id, effect } of typeof packed === 'object' ? packed.rules : [])
+    if (effect.action === 'password' && secretsOfRule(effect).includes(key))
+      throw new Fault('input/invalid', `the password rule ${id} needs ${key}, so remove the rule first`)
 }
 
 /** Between edges, a secret stays valid when its signer leaves. So only this check keeps that one from setting more. */

@@ -18,7 +18,10 @@ export const databaseApi = defineRoutes({
     action: 'values',
     bytesMax: 1024,
     body: v.object({ isPreview }),
-    response: v.object({ databases: v.array(v.object({ name: v.string(), bytes: wholeNumber })) }),
+    response: v.object({
+      databases: v.array(v.object({ name: v.string(), bytes: wholeNumber })),
+      bound: about(v.optional(v.array(v.string())), 'The databases that the live version binds.'),
+    }),
   },
   run: {
     method: 'POST',

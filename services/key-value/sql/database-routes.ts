@@ -12,10 +12,12 @@ import type { DatabasesOf } from './site-databases.ts'
 export function databaseRoutes(
   { publishers, tenures }: Pick<Host, 'publishers' | 'tenures'>,
   databasesOf: DatabasesOf,
+  boundBy: (label: string) => Promise<string[]>,
 ): Routes {
   return {
     ...serve(databaseApi.list, publishers, async ({ params, body }) => ({
       databases: await databasesOf(tenures.keyOf(params.name), body.isPreview).list(),
+      bound: await boundBy(params.name),
     })),
     ...serve(
       databaseApi.run,
