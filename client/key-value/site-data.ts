@@ -221,9 +221,10 @@ export function importDatabaseFile(
   return withDatabase(request, database => database.import(readSql(request.file), request))
 }
 
-/** Lists the buckets that contain an object. Fault access/denied. */
+/** Lists the buckets that contain an object, or that the live version binds. Fault access/denied. */
 export function listBuckets(request: DataRequest): Promise<readonly string[]> {
-  const list = async (access: ValueAccess) => (await readBuckets(access, request.isPreview)).buckets
+  const list = (access: ValueAccess) =>
+    readBuckets(access, request.isPreview).then(all => [...new Set(all.buckets.concat(all.bound ?? []))])
   return withAccess(request, list, { empty: [] })
 }
 

@@ -86,8 +86,14 @@ function migrationsOf(root: string, base: string, one: Infer<typeof database>): 
     if ((bytes += statSync(file).size) > migrationBytesMax) throw tooLarge()
     return { name: path.replaceAll('\\', '/'), sql: fileText(readFileSync(file)) }
   })
+  return migrationsFrom(files).files
+}
+
+/** Puts the files in the order in which they run. */
+export function migrationsFrom(given: Migrations['files']): Migrations {
   const numberOf = (name: string): number => Number(/^\d+/.exec(name)?.[0] ?? Number.POSITIVE_INFINITY)
-  return files.sort((a, b) => numberOf(a.name) - numberOf(b.name) || (a.name < b.name ? -1 : 1))
+  const files = given.toSorted((a, b) => numberOf(a.name) - numberOf(b.name) || (a.name < b.name ? -1 : 1))
+  return { table: defaultTable, files }
 }
 
 /** The packages of a workspace may share migrations. Any other project reads none outside its own folder. */

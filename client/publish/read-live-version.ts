@@ -30,8 +30,13 @@ export async function readLiveVersion<Result>(
 
 /** Returns undefined if the live version has no such file, or cannot be read. */
 export function readLiveRedirects(request: SiteRequest): Promise<string | undefined> {
+  return readLiveText(request, '_redirects', redirectsBytesMax).then(text => text || undefined, withoutFault)
+}
+
+/** Returns no text for a missing file. Faults as `readLiveVersion`. */
+export function readLiveText(request: SiteRequest, path: string, bytesMax: number): Promise<string> {
   return readLiveVersion(request, async (get, root) => {
-    const bytes = root && (await readSiteFile(get, parseCid(root), '_redirects', redirectsBytesMax))
-    return bytes ? fileText(bytes) : undefined
-  }).catch(withoutFault)
+    const bytes = root && (await readSiteFile(get, parseCid(root), path, bytesMax))
+    return bytes ? fileText(bytes) : ''
+  })
 }

@@ -87,7 +87,7 @@ export class NetworkAnswers {
     const hasLinks = isTeam && described.previews.length > 0 && (await seesVersions(chain, name))
     const linked = hasLinks ? await linkPreviews(chain, await chain.usedWallet(), edges, name) : []
     const previews = (isTeam ? linked : described.previews)
-      .filter(({ cid }) => versions.every(version => version.cid !== cid))
+      .filter(({ cid, at }) => !versions.some((one, i) => one.cid === cid && (i === 0 || one.at >= at)))
       .map(one => ({ ...one, publishedAt: one.at, url: open(one.url), branchUrl: open(one.branchUrl) }))
     const live = versions[0]?.cid
     const { holders } = live

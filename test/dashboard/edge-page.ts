@@ -12,6 +12,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
+import { objectBytesMax } from '../../dashboard/overviews/action-events.ts'
 import type { SiteOverview } from '../../dashboard/overviews/network-overview.ts'
 import { lastEventOf, type SignedIn, startAction } from '../dashboard-actions.ts'
 import {
@@ -610,6 +611,114 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await inspect(owner, 'sampled')
   })
 
+  test('a new database gets its migrations and a console, and no secret takes its name', async () => {
+    const site = join(folder, 'store')
+    const files = {
+      'index.html': 'store',
+      '_functions.json': '{ "databases": { "DB": { "name": "stock" } }, "buckets": { "UP": "uploads" } }',
+      'functions/products.js': `export const onRequest = async ({ env }) =>
+        new Response(await env.DB.prepare('SELECT name FROM products').first('name'))`,
+      'migrations/2_products.sql': 'CREATE TABLE products (name TEXT);',
+      'migrations/10_tea.sql': "INSERT INTO products VALUES ('Tea');",
+    }
+    for (const part of ['functions', 'migrations']) await mkdir(join(site, part), { recursive: true })
+    for (const [name, text] of Object.entries(files)) await writeFile(join(site, name), text)
+    await visit(owner, 'sites/_new')
+    await owner.getByLabel('Name of the site').fill('store')
+    await owner.locator('input[type=file]').setInputFiles(site)
+    await click('Show changes')
+    await click('Publish')
+    await owner.getByText('The site is live').waitFor()
+    await owner.getByText('Publishing runs no migrations').getByRole('link').click()
+    await owner.getByRole('option', { name: 'stock (0 B)' }).waitFor({ state: 'attached' })
+    await click('Apply migrations')
+    const migrations = Object.keys(files).filter(name => name.endsWith('.sql'))
+    await owner.locator('input[type=file]').setInputFiles(migrations.toSorted().map(name => join(site, name)))
+    await click('Review')
+    await owner.getByText('+ 10_tea.sql').waitFor()
+    await inspectWithPhone(owner, 'migrations')
+    await click('Apply')
+    await owner.getByText('The migrations are applied.').waitFor()
+    await owner.getByLabel('SQL').fill('SELECT * FROM products')
+    await click('Run')
+    await owner.getByRole('cell', { name: 'Tea', exact: true }).waitFor()
+    await inspectWithPhone(owner, 'new-database')
+    assert.equal(await textAt('store', '/products'), 'Tea')
+
+    await visit(owner, 'sites/store/secrets')
+    await confirm(owner, 'Add a secret', { Name: 'DB', Value: 'text' }, 'Save')
+    await owner.getByRole('alert').getByText('the secret needs another name').waitFor()
+    await click('Close')
+  })
+
+  test('the first upload has its bucket, and the second asks before it replaces the object', async () => {
+    await visit(owner, 'sites/store/objects')
+    await owner.getByText('The bucket is empty').waitFor()
+    const dialog = owner.getByRole('dialog')
+    const choose = async (bytes: number): Promise<void> => {
+      await click('Upload')
+      assert.equal(await dialog.getByLabel('Bucket').inputValue(), 'uploads')
+      await dialog.getByRole('alert').waitFor({ state: 'detached' })
+      const file = { name: 'logo.txt', mimeType: 'text/plain', buffer: Buffer.alloc(bytes) }
+      await dialog.locator('input[type=file]').setInputFiles(file)
+    }
+    await choose(objectBytesMax + 1)
+    await dialog.getByRole('alert').waitFor()
+    await click('Cancel')
+    await choose(3)
+    await dialog.getByRole('button', { name: 'Upload' }).click()
+    await rowOf(owner, 'logo.txt').getByText('3 B').waitFor()
+    await choose(4)
+    await dialog.getByRole('button', { name: 'Upload' }).click()
+    await dialog.getByText('logo.txt exists. Replace it?').waitFor()
+    await click('Yes, continue')
+    await rowOf(owner, 'logo.txt').getByText('4 B').waitFor()
+  })
+
+  test('a new version keeps the limits on its edges, and an earlier one is listed as a preview', async () => {
+    const site = join(folder, 'regional')
+    await mkdir(site)
+    const review = async (text: string, preferred?: string): Promise<void> => {
+      await writeFile(join(site, 'index.html'), text)
+      await visit(owner, 'sites/regional/publish')
+      await owner.getByText('More settings').click()
+      const field = owner.getByLabel('If possible in')
+      if (preferred === undefined)
+        await until('the form has the limit', 60_000, async () => (await field.inputValue()) || undefined)
+      else await field.fill(preferred)
+      await owner.locator('input[type=file]').setInputFiles(site)
+      await click('Show changes')
+      await owner.getByText('Files that change').waitFor()
+    }
+    const finish = async (button: string): Promise<void> => {
+      await click(button)
+      await owner.getByRole('link', { name: 'Go to regional' }).click()
+    }
+    await writeFile(join(site, 'index.html'), 'first')
+    await publishFrom(owner, site, 'regional')
+    await review('second', 'DE')
+    await finish('Publish')
+    await review('third')
+    assert.deepEqual(await owner.locator('.difference li').allTextContents(), ['~ index.html'])
+    await finish('Publish')
+    await review('second')
+    await finish('Publish as preview')
+    await owner.getByRole('button', { name: 'Promote' }).waitFor()
+    await review('fourth', 'AT')
+    await owner.getByLabel('other limits on its edges').waitFor()
+    assert.ok(await owner.getByRole('button', { name: 'Publish', exact: true }).isDisabled())
+  })
+
+  test('the header has one row at 1280 px', async () => {
+    assert.equal(owner.viewportSize()!.width, 1280)
+    for (const page of [owner, operator]) {
+      const [brand, account] = await Promise.all(
+        ['.brand', '.account'].map(one => page.locator(one).boundingBox()),
+      )
+      assert.ok(account!.y < brand!.y + brand!.height)
+    }
+  })
+
   test('every page is accessible, and fits on a phone', async () => {
     const parts =
       'overview versions traffic logs rules domains dns secrets values databases objects services settings publish'
@@ -650,7 +759,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await visit(operator, 'domains/signed.test')
     await operator.getByText('To turn DNSSEC on').waitFor()
     await confirm(operator, 'Manage DNSSEC', {}, 'Apply')
-    await operator.getByText('signed.test is updated.').waitFor()
+    await operator.getByText('signed.test is signed').waitFor()
     await operator.getByRole('button', { name: 'Close' }).click()
     await operator.getByRole('button', { name: 'Turn DNSSEC off' }).waitFor()
     await visit(operator, 'domains')

@@ -21,6 +21,7 @@ import type { Network } from '../../client/network/network-profile.ts'
 import type { Question } from '../../client/operations/question.ts'
 import { publishRuleFiles } from '../../client/proxy/publish-rule-files.ts'
 import { contenthashOf } from '../../client/publish/point-name.ts'
+import { removeRule } from '../../client/rules/site-rules.ts'
 import { removeMember } from '../../client/team/removal-requests.ts'
 import { setRole } from '../../client/team/team-requests.ts'
 import { keepZoneFile, publishZoneFile } from '../../client/zone-files/publish-zone-file.ts'
@@ -284,7 +285,34 @@ describe('operations of the dashboard', () => {
     for (const [at, save] of saves.entries()) if (!isSaved(save, at)) await assert.rejects(save, declined)
   })
 
-  test('a folder does not replace a version that was published after its review', async () => {
+  test('adding a value or a secret asks before it replaces one', async () => {
+    const stored = { site: 'shop', key: 'NOTE' }
+    await perform('value.put', { ...stored, key: 'NOTES', value: 'other' })
+    await perform('value.put', { ...stored, value: 'first' })
+    await assert.rejects(perform('value.put', { ...stored, value: 'second' }), declined)
+    assert.match(JSON.stringify(questions.pop()), /NOTE has a value/)
+    assert.equal((await perform('value.get', stored)).text, 'first')
+    const secret = { ...stored, value: 'text', isNew: true }
+    for (const isPreview of [true, false]) await perform('secret.set', { ...secret, isPreview })
+    await assert.rejects(perform('secret.set', secret), declined)
+    assert.match(JSON.stringify(questions.pop()), /NOTE exists/)
+    await perform('secret.set', { ...secret, isNew: false })
+  })
+
+  test('the secrets of a password rule are deleted only with the rule', async () => {
+    const site = 'club'
+    await publishRuleFiles(new Map([['index.html', 'club']]), { ...asAda(), name: site })
+    const rule = { site, action: 'password', password: 'open sesame', skipTrial: true }
+    const { id } = await perform('rule.add', { ...rule, options: { path: ['/staff/*'], form: true } })
+    const secrets = await perform('secret.list', { site })
+    assert.equal(secrets.length, 2)
+    for (const { key } of secrets)
+      await assert.rejects(perform('secret.delete', { site, key }), new RegExp(`rule ${id} needs ${key}`))
+    await removeRule({ ...asAda(), site, id, skipTrial: true, ask: async () => true })
+    assert.deepEqual(await perform('secret.list', { site }), [])
+  })
+
+  test('neither a folder nor a rollback replaces a version that was published after its review', async () => {
     await using folders = new ReceivedFolders()
     const publish = async (text: string, comparedWith?: string) => {
       const key = { account: ada.address, id: await folders.begin(ada.address) }
@@ -294,9 +322,16 @@ describe('operations of the dashboard', () => {
       const fields = { name: 'news', folder: key.id, comparedWith, shownCost: { rentWei: '0', gasWei: '0' } }
       return (await actions['publish']!(context as unknown as ActionContext, fields)) as { root: string }
     }
-    const first = contenthashOf(parseCid((await publish('first', '0x')).root))
-    await publish('second', first)
+    const { root: version } = await publish('first', '0x')
+    const first = contenthashOf(parseCid(version))
+    const { root: ifLive } = await publish('second', first)
     await assert.rejects(publish('third', first), /news has changed since this folder was compared/)
+    const { root: newest } = await publish('fourth')
+    for (const name of ['version.rollback', 'version.promote'] as const) {
+      await assert.rejects(perform(name, { site: 'news', version, ifLive }), /ada has changed news since/)
+      questions.pop()
+    }
+    assert.equal((await perform('version.rollback', { site: 'news', version, ifLive: newest })).root, version)
   })
 
   test('an upload asks before it creates a bucket that the live version does not bind', async () => {
@@ -306,6 +341,7 @@ describe('operations of the dashboard', () => {
     }
     await publishRuleFiles(new Map(Object.entries(files)), { ...asAda(), name: 'files' })
     const object = { site: 'files', key: 'a', base64: 'YQ==' }
+    assert.deepEqual(await perform('bucket.list', { site: 'files' }), ['uploads'])
     await assert.rejects(
       perform('object.put', { ...object, bucket: 'upload' }),
       /its live version uses uploads/,

@@ -3,7 +3,7 @@
 import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { sqlAnswerMs } from '../../../services/key-value/api/database-limits.ts'
-import type { DatabaseAccess } from '../../../services/key-value/api/database-requests.ts'
+import type { DatabaseAccess, ListedDatabase } from '../../../services/key-value/api/database-requests.ts'
 import { databaseApi } from '../../../services/key-value/api/databases.ts'
 import { askInTurn } from '../../edges/ask-in-turn.ts'
 import type { ValueAccess } from '../site-values.ts'
@@ -18,16 +18,19 @@ const partMsMin = 25
 export function remoteDatabases(
   { name, edges, authorize }: ValueAccess,
   isPreview: boolean,
-): Promise<DatabaseAccess> {
+): Promise<DatabaseAccess & { readonly usable: ListedDatabase[] }> {
   const params = { name }
   return askInTurn(edges, async edge => {
-    const list = async () => {
+    const read = async () => {
       const call = { params, body: { isPreview }, authorization: await authorize(), timeoutMs: listMs }
-      return [...(await callEdge(edge, databaseApi.list, call)).databases]
+      return callEdge(edge, databaseApi.list, call)
     }
-    await list()
+    const { databases, bound = [] } = await read()
+    // The live version may bind a database that no write has created yet.
+    const unwritten = new Set(bound).difference(new Set(databases.map(({ name }) => name)))
     return {
-      list,
+      usable: [...databases, ...[...unwritten].map(name => ({ name, bytes: 0 }))],
+      list: async () => [...(await read()).databases],
       async run({ database, action, input }) {
         const body = { isPreview, database, action, input: Buffer.from(input).toString() }
         const call = { params, body, authorization: await authorize(), timeoutMs: runMs }

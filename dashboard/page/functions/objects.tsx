@@ -1,6 +1,6 @@
 // The buckets of a site and their objects.
 
-import { useState } from 'preact/hooks'
+import { useCallback, useState } from 'preact/hooks'
 import { sizeText } from '../../../base/bytes.ts'
 import { objectBytesMax } from '../../overviews/action-events.ts'
 import { download, Field, submitting } from '../controls/fields.tsx'
@@ -87,7 +87,7 @@ export function Objects({ site }: SiteProps) {
                   <Table
                     class="rows"
                     heads={['Key', 'Size:number', 'Uploaded:optional', 'Actions']}
-                    empty="No key matches"
+                    empty={prefix ? 'No key matches' : 'The bucket is empty'}
                   >
                     {objects.map(({ key, sizeBytes, uploadedAt }) => (
                       <tr key={key}>
@@ -152,6 +152,8 @@ function Upload({ data, bucket }: { readonly data: SiteData; readonly bucket: st
     reader.onerror = () => setProblem(`${file.name} cannot be read.`)
     reader.readAsDataURL(file)
   }
+  // The state outlives the dialog.
+  const forget = useCallback(() => choose(undefined), [])
   const name = chosen?.file.name ?? 'FILE'
   return (
     <OperationButton
@@ -175,15 +177,12 @@ function Upload({ data, bucket }: { readonly data: SiteData; readonly bucket: st
       done="The object is stored."
     >
       <label>
-        File <input type="file" required onChange={event => choose(event.currentTarget.files?.[0])} />
+        File{' '}
+        <input ref={forget} type="file" required onChange={event => choose(event.currentTarget.files?.[0])} />
       </label>
       <Problem text={problem} />
       <Field label="Bucket" name="bucket" value={bucket} required />
-      <Field
-        label="Key"
-        name="key"
-        hint="Empty: the name of the file. An object with the same key is replaced."
-      />
+      <Field label="Key" name="key" hint="Empty: the name of the file." />
     </OperationButton>
   )
 }

@@ -67,6 +67,7 @@ function SecretList({ name }: { readonly name: string }) {
         site: name,
         key: key ?? typed.trim(),
         value,
+        isNew: key === undefined,
         isPreview: key ? isPreview : preview !== undefined,
         copies: oneCopy ? 1 : undefined,
       })}
@@ -77,10 +78,7 @@ function SecretList({ name }: { readonly name: string }) {
       })}
       done="The secret is saved. Functions get it within ten seconds."
     >
-      <p>
-        The edges of the site can read it. The page never shows it again, and a secret of the same name is
-        replaced.
-      </p>
+      <p>The edges of the site can read it. The page never shows it again.</p>
       {!key && <Field label="Name" name="key" placeholder="API_KEY" required />}
       <Field label="Value" name="value" rows={3} required />
       {!key && <Check name="preview" label="For previews, instead of the live site" />}
@@ -123,9 +121,7 @@ function SecretList({ name }: { readonly name: string }) {
                   })}
                   done={`${key} is deleted.`}
                 >
-                  <p>
-                    Within ten seconds, functions and rules that need it fail. Its value cannot be restored.
-                  </p>
+                  <p>Within ten seconds, functions that need it fail. Its value cannot be restored.</p>
                   <OneCopy />
                 </OperationButton>
               </td>

@@ -1,9 +1,9 @@
 // The SQL databases of a site: their sizes, a console, and their restore points.
 
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { sizeText } from '../../../base/bytes.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
-import { Field, submitting } from '../controls/fields.tsx'
+import { Field, type FormValues, submitting } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
 import { OnChange, useOnChange } from '../controls/on-change.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
@@ -27,7 +27,12 @@ export function Databases({ site }: SiteProps) {
         <ReadCard
           title="Databases"
           note="Functions use them as they use D1."
-          tools={choice}
+          tools={
+            <>
+              {choice}
+              {!!list.result?.length && <Migrate data={data} databases={list.result} />}
+            </>
+          }
           of={list}
           what="databases"
         >
@@ -95,16 +100,49 @@ export function Databases({ site }: SiteProps) {
   )
 }
 
-function Console({
-  data,
-  databases,
-}: {
+interface DatabasesProps {
   readonly data: SiteData
   readonly databases: ResultOf<'database.list'>
-}) {
+}
+
+function Migrate({ data, databases }: DatabasesProps) {
+  const chooser = useRef<HTMLInputElement>(null)
+  const files = useRef<{ name: string; sql: string }[]>([])
+  const input = ({ database = '' }: FormValues) => ({ ...data, database, files: files.current })
+  return (
+    <OperationButton
+      label="Apply migrations"
+      title="Apply migrations"
+      confirm="Apply"
+      operation="database.migrate"
+      input={input}
+      review={async (values, perform) => {
+        const read = async (file: File) => ({ name: file.name, sql: await file.text() })
+        files.current = await Promise.all([...chooser.current!.files!].map(read))
+        const plan = await perform('database.migrate', { ...input(values), dryRun: true })
+        return plan && { difference: plan.missing.map(name => `+ ${name}`) }
+      }}
+      command={({ database }) => ({
+        command: 'db migrate',
+        arguments: [data.site],
+        options: { database, preview: data.isPreview },
+      })}
+      done="The migrations are applied."
+    >
+      <p>Each file runs only once in a database. The current state becomes a restore point.</p>
+      <Field label="Database" name="database" choices={databases.map(({ name }) => [name, name])} />
+      <label>
+        Files of the folder migrations <input ref={chooser} type="file" accept=".sql" multiple required />
+      </label>
+    </OperationButton>
+  )
+}
+
+function Console({ data, databases }: DatabasesProps) {
   const action = useAction()
   const onChange = useOnChange()
   const [rows, setRows] = useState<Rows>()
+  const choices = databases.map(({ name, bytes }) => [name, `${name} (${sizeText(bytes)})`] as const)
   const run = submitting(async ({ database = '', sql = '' }) => {
     const result = await action.perform('database.query', { ...data, database, sql })
     setRows(result)
@@ -112,11 +150,7 @@ function Console({
   })
   return (
     <form class="stack" onSubmit={run}>
-      <Field
-        label="Database"
-        name="database"
-        choices={databases.map(({ name, bytes }) => [name, `${name} (${sizeText(bytes)})`])}
-      />
+      <Field label="Database" name="database" choices={choices} />
       <Field
         label="SQL"
         name="sql"

@@ -34,7 +34,7 @@ export function Values({ site: { name } }: SiteProps) {
       command={({ key = '' }) => ({ command: 'kv put', arguments: [key, name] })}
       done="The value is stored."
     >
-      <p>Functions see it at once. A value with the same key is replaced.</p>
+      <p>Functions see it at once.</p>
       <Field label="Key" name="key" required />
       <Field label="Value" name="value" rows={6} />
     </OperationButton>

@@ -2,6 +2,7 @@
 
 import { useNetwork } from '../network/network-state.tsx'
 import { isTeamAddress } from '../network-source.ts'
+import { useOperation } from '../wallet/use-operation.tsx'
 
 export interface SiteSettings {
   readonly isEncrypted: boolean
@@ -33,9 +34,18 @@ export function edgeRules({ countries, preferred, priceMax }: SiteSettings): str
   return lines.flatMap(([word, value]) => (value!.trim() === '' ? [] : [`${word} ${value}\n`])).join('')
 }
 
+/** Returns the settings of the live version, if the form can express all of its `_edges`. */
+export function useLiveSettings(site: string | undefined): SiteSettings {
+  const { result = '' } = useOperation('site.edgeRules', site ? { site } : undefined, { isKept: false })
+  const after = (start: string): string => new RegExp(`^${start}(.*)`, 'm').exec(result)?.[1] ?? ''
+  const read = { countries: after('allow '), preferred: after('prefer '), priceMax: after('price-max gb=') }
+  const settings = { ...noSettings, ...read }
+  return edgeRules(settings) === result ? settings : noSettings
+}
+
 interface SettingsFormProps {
   readonly settings: SiteSettings
-  readonly change: (settings: SiteSettings) => void
+  readonly change: (changed: Partial<SiteSettings>) => void
 }
 
 export function SettingsForm({ settings, change }: SettingsFormProps) {
@@ -53,7 +63,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         placeholder={example}
         size={14}
         autocomplete="off"
-        onInput={event => change({ ...settings, [name]: event.currentTarget.value })}
+        onInput={event => change({ [name]: event.currentTarget.value })}
       />
       <small>{hint}</small>
     </label>
@@ -66,7 +76,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
           type="checkbox"
           checked={settings.isEncrypted}
           disabled={isTeamAddress}
-          onChange={event => change({ ...settings, isEncrypted: event.currentTarget.checked })}
+          onChange={event => change({ isEncrypted: event.currentTarget.checked })}
         />
         Only people with the link can read the site
       </label>
@@ -80,7 +90,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
           type="checkbox"
           checked={settings.makePublic && !settings.isEncrypted}
           disabled={settings.isEncrypted}
-          onChange={event => change({ ...settings, makePublic: event.currentTarget.checked })}
+          onChange={event => change({ makePublic: event.currentTarget.checked })}
         />
         Make the site public if it is encrypted now
       </label>
@@ -88,7 +98,7 @@ export function SettingsForm({ settings, change }: SettingsFormProps) {
         <input
           type="checkbox"
           checked={settings.skipTrial}
-          onChange={event => change({ ...settings, skipTrial: event.currentTarget.checked })}
+          onChange={event => change({ skipTrial: event.currentTarget.checked })}
         />
         Skip the smoke test: go live even if pages fail
       </label>

@@ -20,7 +20,13 @@ import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { YesButton } from '../wallet/question.tsx'
 import { runAction } from '../wallet/run-action.ts'
 import { changeLines } from './change-lines.ts'
-import { edgeRules, noSettings, SettingsForm } from './publication-settings.tsx'
+import {
+  edgeRules,
+  noSettings,
+  SettingsForm,
+  type SiteSettings,
+  useLiveSettings,
+} from './publication-settings.tsx'
 
 export function NewVersion({ site }: SiteProps) {
   return (
@@ -40,7 +46,9 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
   const [message, setMessage] = useState('')
   const [files, setFiles] = useState<readonly SiteFile[]>([])
   const [plan, setPlan] = useState<PlanOverview & { readonly folder: string }>()
-  const [settings, setSettings] = useState(noSettings)
+  const [edits, setEdits] = useState<Partial<SiteSettings>>({})
+  const live = useLiveSettings(fixedName)
+  const settings = { ...(files.some(({ path }) => path === '_edges') ? noSettings : live), ...edits }
   const [state, setState] = useState('')
   const [problem, setProblem] = useState<ProblemText>('')
 
@@ -100,7 +108,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
         <SettingsForm
           settings={settings}
           change={changed => {
-            setSettings(changed)
+            setEdits({ ...edits, ...changed })
             setPlan(undefined)
           }}
         />
@@ -116,6 +124,12 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
           isNewSite={fixedName === undefined}
           fields={{ name: plan.name, folder: plan.folder, isEncrypted, makePublic, skipTrial, message }}
         />
+      )}
+      {plan && files.some(({ path }) => /^migrations\/.+\.sql$/.test(path)) && (
+        <p class="notice">
+          Publishing runs no migrations. Apply them under{' '}
+          <a href={`#sites/${plan.name}/databases`}>Databases</a>.
+        </p>
       )}
     </div>
   )
@@ -166,8 +180,8 @@ function surpriseOf({ plan, isNewSite }: PlanProps): string | undefined {
   const replaced = plan.changes.filter(({ change }) => change !== 'added')
   if (isNewSite && plan.ownership === 'yours' && replaced.length > 0)
     return `${plan.name} exists already. Replace its live version.`
-  if (replaced.some(({ path, change }) => path === '_edges' && change === 'removed'))
-    return 'The live version limits its edges, and this one does not: see "More settings". Let all edges serve it.'
+  if (replaced.some(({ path }) => path === '_edges'))
+    return 'The live version has other limits on its edges: see "More settings". Replace those limits.'
   return undefined
 }
 

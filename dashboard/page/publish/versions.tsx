@@ -19,7 +19,7 @@ import { changeLines } from './change-lines.ts'
 
 type Version = SiteOverview['versions' | 'previews'][number] & Content
 
-const heads = ['Version', 'Published', 'Size:number optional', 'Actions']
+const heads = ['Version', 'Published', 'Stored size:number optional', 'Actions']
 const changesShown = 500
 
 export function Versions(props: SiteProps) {
@@ -201,7 +201,7 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
       class="small"
       title={`${label} ${isPreview ? '' : 'to '}${versionText(cid)}`}
       operation={isPreview ? 'version.promote' : 'version.rollback'}
-      input={() => ({ site: name, version: cid })}
+      input={() => ({ site: name, version: cid, ifLive: live })}
       command={() => ({ command: isPreview ? 'promote' : 'rollback', arguments: [name, cid] })}
       done={`Version ${versionText(cid)} is live.`}
     >

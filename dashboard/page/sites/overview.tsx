@@ -8,6 +8,7 @@ import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'
 import { dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
+import { useLiveSettings } from '../publish/publication-settings.tsx'
 import { VersionSource } from '../publish/versions.tsx'
 import { TrafficSummary, useTraffic } from '../usage/traffic.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
@@ -57,6 +58,7 @@ function LiveVersion(props: SiteProps) {
   const { answer, problem, retry } = useVersions(props)
   const { edges } = useNetwork()
   const nameOf = useAccountName()
+  const { countries } = useLiveSettings(isPublished(props.site) ? name : undefined)
   if (answer === undefined) return problem ? <Problem text={problem} retry={retry} /> : <Loading />
   const [live] = answer.versions
   if (live === undefined || !isPublished(live))
@@ -76,7 +78,7 @@ function LiveVersion(props: SiteProps) {
             title={timeText(live.at)}
           >{`${agoText(live.at)} by ${nameOf(live.by, live.byName)}`}</span>,
         ],
-        live.bytes !== null && ['Size', sizeText(live.bytes)],
+        live.bytes !== null && ['Stored size', sizeText(live.bytes)],
         live.url !== null && ['Its own address', <SiteLink key="url" url={live.url} />],
         live.cid !== null && ['Storage', `${answer.holders.length} of ${edges.length} edges store all of it`],
         (domains.length > 0 || actions.includes('manage')) && [
@@ -85,6 +87,7 @@ function LiveVersion(props: SiteProps) {
             {domains.join(', ') || 'Add a domain'}
           </a>,
         ],
+        !!countries && ['Only edges in', countries],
         publishers.length > 0 && ['Publishers', publishers.join(', ')],
         !neverExpires(expiresAt) && ['Registered until', dayText(expiresAt)],
       ]}

@@ -16,6 +16,7 @@ import {
 } from '../../../client/key-value/site-data.ts'
 import { SiteValues } from '../../../client/key-value/site-values.ts'
 import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
+import { requireYes } from '../../../client/operations/signed-request.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { valueDigest } from '../../../services/key-value/site-keys.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
@@ -34,10 +35,14 @@ export const siteDataOperations = {
     run: (input, { request }) => listSecrets({ ...input, ...request }),
   }),
   'secret.set': operation({
-    input: { ...secret, value: word },
-    // The command drops the last line break of its input too.
-    run: ({ key, value, ...input }, { request }) =>
-      setSecrets({ ...input, ...request, values: { [key]: value.replace(/\r?\n$/, '') } }),
+    input: { ...secret, value: word, isNew: flag },
+    async run({ key, value, isNew, ...input }, { request }) {
+      const present = isNew ? await listSecrets({ ...input, ...request }) : []
+      if (present.some(one => one.key === key && one.isPreview === input.isPreview))
+        await requireYes(request, `${key} exists, and its value cannot be restored. Replace it?`)
+      // The command drops the last line break of its input too.
+      await setSecrets({ ...input, ...request, values: { [key]: value.replace(/\r?\n$/, '') } })
+    },
   }),
   'secret.delete': operation({
     input: secret,
@@ -84,6 +89,8 @@ export const siteDataOperations = {
             `${key} has changed since it was opened.`,
             'Open it again.',
           )
+        else if ((await values.list({ prefix: key, after: '', countMax: 1 })).keys[0]?.key === key)
+          await requireYes(request, `${key} has a value, which cannot be restored. Replace it?`)
         await values.put(key, utf8(value), valueDigest(stored))
       }),
   }),

@@ -17,9 +17,11 @@ import {
 } from '../../../client/proxy/purge-site.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-origin.ts'
 import { revokePreviewLinks } from '../../../client/publish/preview-link-requests.ts'
+import { readLiveText } from '../../../client/publish/read-live-version.ts'
 import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'
 import { followLogs, followRequests, readLogs } from '../../../client/request-log/site-logs.ts'
 import { readStatistics, statisticsDaysMax } from '../../../client/usage/site-statistics.ts'
+import { policyBytesMax, policyFile } from '../../../resolver/selection/edge-policy.ts'
 import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))
@@ -88,6 +90,10 @@ export const siteOperations = {
     input: { site },
     run: async (input, { request }) => ({ hasFunctions: await hasFunctions({ ...input, ...request }) }),
   }),
+  'site.edgeRules': operation({
+    input: { site },
+    run: (input, { request }) => readLiveText({ ...input, ...request }, policyFile, policyBytesMax),
+  }),
   'site.health': operation({ input: {}, run: (_, { request }) => readSitesHealth(request) }),
 
   'version.diff': operation({
@@ -95,11 +101,11 @@ export const siteOperations = {
     run: (input, { request }) => diffVersions({ ...input, ...request }),
   }),
   'version.promote': operation({
-    input: { site, version: cid },
+    input: { site, version: cid, ifLive: v.optional(cid) },
     run: (input, { request }) => promote({ ...input, ...request, askToAllow: request.ask }),
   }),
   'version.rollback': operation({
-    input: { site, version: cid },
+    input: { site, version: cid, ifLive: v.optional(cid) },
     run: (input, { request }) => rollback({ ...input, ...request }),
   }),
   'previewLink.revoke': operation({

@@ -4,31 +4,47 @@ import * as v from 'valibot'
 import {
   deleteObject,
   listBuckets,
-  listDatabases,
   listObjects,
   putObject,
   queryDatabase,
+  withAccess,
   withBucket,
 } from '../../../client/key-value/site-data.ts'
+import { migrateDatabases } from '../../../client/key-value/sql/migrate-database.ts'
+import { remoteDatabases } from '../../../client/key-value/sql/remote-databases.ts'
 import {
   listRestorePoints,
   pointText,
   restoreDatabase,
 } from '../../../client/key-value/sql/restore-database.ts'
+import { requireYes } from '../../../client/operations/signed-request.ts'
+import { migrationsFrom } from '../../../client/project/wrangler-databases.ts'
 import { collect } from '../../../edge/semantics/body.ts'
+import { bucketName } from '../../../services/functions/api/objects.ts'
+import { migrationList } from '../../../services/key-value/api/database-options.ts'
 import { objectBytesMax } from '../../overviews/action-events.ts'
 import { flag, operation, site, text } from './operation.ts'
 
 const data = { site, isPreview: flag }
 const database = { ...data, database: text(200) }
-const bucket = { ...data, bucket: text(63) }
+const bucket = { ...data, bucket: bucketName }
 const key = text(1024)
 const rowsShown = 200
 
 export const storageOperations = {
   'database.list': operation({
     input: data,
-    run: (input, { request }) => listDatabases({ ...input, ...request }),
+    run: ({ site, isPreview }, { request }) =>
+      withAccess({ site, ...request }, async at => (await remoteDatabases(at, isPreview)).usable, {
+        empty: [],
+      }),
+  }),
+  'database.migrate': operation({
+    input: { ...database, files: migrationList.entries.files, dryRun: flag },
+    async run({ database: name, files, ...input }, { request }) {
+      const choose = async () => [{ name, migrations: migrationsFrom(files) }]
+      return (await migrateDatabases({ ...input, ...request }, { choose }))[0]!
+    },
   }),
   'database.query': operation({
     input: { ...database, sql: text(100_000) },
@@ -76,8 +92,11 @@ export const storageOperations = {
         v.check(one => !/[^A-Za-z0-9+/=]/.test(one), 'must be base64'),
       ),
     },
-    run: ({ base64, ...input }, { request }) =>
-      putObject({ ...input, ...request, bytes: Buffer.from(base64, 'base64') }),
+    async run({ base64, ...input }, { request }) {
+      const { objects } = await listObjects({ ...input, ...request, prefix: input.key, limit: 1 })
+      if (objects[0]?.key === input.key) await requireYes(request, `${input.key} exists. Replace it?`)
+      await putObject({ ...input, ...request, bytes: Buffer.from(base64, 'base64') })
+    },
   }),
   'object.delete': operation({
     input: { ...bucket, key },
