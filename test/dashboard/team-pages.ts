@@ -187,5 +187,38 @@ export function describeTeamPages(
       )
       await click('Close')
     })
+
+    test('a stale form does not overwrite a newer quota, and keeps the part that was not edited', async () => {
+      const { id } = await onServer<{ id: string }>('partner invite')
+      await eve.reload()
+      await click('Quota')
+      await onServer(`partner quota ${id} --disk 300MiB`)
+      await dialog().getByLabel('Traffic').fill('7')
+      await click('Save')
+      assert.match(await refusal(), /quota has changed since it was shown/)
+      await click('Close')
+      await eve.getByText('of 300 MiB').waitFor()
+      await confirm(eve, 'Quota', { 'Traffic in a month, in GiB': '7' }, 'Save')
+      await eve.getByText(/of 300 MiB\. .* of 7(\.0+)? GiB/).waitFor()
+    })
+
+    test('a change before the last 20 can be shown and undone', async () => {
+      await visit(eve, 'domains/new.test')
+      for (let i = 0; i <= 20; i++) {
+        await fillRecord(`n${i}`, 'TXT', `change ${i}.`)
+        await click('Review')
+        await click('Save')
+        await dialog().waitFor({ state: 'detached' })
+      }
+      const changeOf = (i: number) => rowOf(`+ n${i} `)
+      await changeOf(20).waitFor()
+      assert.equal(await changeOf(0).count(), 0)
+      await click('Show earlier changes')
+      await changeOf(0).getByRole('button', { name: 'Undo' }).click()
+      await click('Review')
+      await dialog().locator('button[type=submit]').getByText('Undo').click()
+      await rowOf('- n0 ').waitFor()
+      assert.equal(await eve.getByRole('button', { name: 'Show earlier changes' }).count(), 0)
+    })
   })
 }

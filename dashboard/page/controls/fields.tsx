@@ -6,7 +6,7 @@ import { toast } from './toasts.tsx'
 
 type FieldProps = Pick<
   InputHTMLAttributes,
-  'placeholder' | 'required' | 'readOnly' | 'min' | 'max' | 'minLength'
+  'placeholder' | 'required' | 'readOnly' | 'min' | 'max' | 'step' | 'minLength'
 > & {
   readonly label: string
   readonly name: string

@@ -37,8 +37,8 @@ const copyStates = {
 const domainsIn = ({ domains = '', all }: FormValues): string[] =>
   all !== undefined ? [] : domains.split(/[\s,]+/).filter(Boolean)
 const quotaIn = ({ disk, traffic }: FormValues): Quota => ({
-  diskBytes: gib * Number(disk),
-  trafficBytes: gib * Number(traffic),
+  diskBytes: Math.round(gib * Number(disk)),
+  trafficBytes: Math.round(gib * Number(traffic)),
 })
 const quotaOptionsIn = ({ disk, traffic }: FormValues) => ({ disk: `${disk}GiB`, traffic: `${traffic}GiB` })
 const warningsOf = ({ problems, backup, warnings = [], registrar }: Partner): string[] => [
@@ -179,11 +179,11 @@ function QuotaButton({ id, quota }: { readonly id: string; readonly quota: Quota
       title="Change the quota"
       confirm="Save"
       operation="partner.quota"
-      input={values => ({ partner: id, ...quotaIn(values) })}
+      input={values => ({ partner: id, ...quotaIn(values), ifQuota: quota })}
       command={values => ({ command: 'partner quota', arguments: [id], options: quotaOptionsIn(values) })}
       done="The quota is changed."
     >
-      <QuotaFields quota={quota} />
+      <QuotaFields key={JSON.stringify(quota)} quota={quota} />
     </OperationButton>
   )
 }
@@ -195,16 +195,16 @@ function QuotaFields({ quota }: { readonly quota: Quota }) {
         label="Disk on each edge, in GiB"
         name="disk"
         type="number"
-        min={1}
-        value={Math.ceil(quota.diskBytes / gib)}
+        step="any"
+        value={quota.diskBytes / gib}
         required
       />
       <Field
         label="Traffic in a month, in GiB"
         name="traffic"
         type="number"
-        min={1}
-        value={Math.ceil(quota.trafficBytes / gib)}
+        step="any"
+        value={quota.trafficBytes / gib}
         required
       />
     </>

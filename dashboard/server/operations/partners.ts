@@ -12,12 +12,13 @@ import {
 import { domain, flag, listOf, operation, text, whole } from './operation.ts'
 
 const size = whole(0, Number.MAX_SAFE_INTEGER)
+const quota = v.object({ diskBytes: size, trafficBytes: size })
 const partner = text(253)
 
 export const partnerOperations = {
   'partner.list': operation({ input: {}, run: (_, { request }) => listPartners(request) }),
   'partner.invite': operation({
-    input: { diskBytes: size, trafficBytes: size },
+    input: quota.entries,
     run: (input, { request }) => invitePartner({ ...input, ...request }),
   }),
   'partner.add': operation({
@@ -30,7 +31,7 @@ export const partnerOperations = {
     run: (input, { request }) => addPartner({ ...input, ...request }),
   }),
   'partner.quota': operation({
-    input: { partner, diskBytes: size, trafficBytes: size },
+    input: { partner, ...quota.entries, ifQuota: v.optional(quota) },
     run: (input, { request }) => setPartnerQuota({ ...input, ...request }),
   }),
   'partner.take': operation({
