@@ -233,9 +233,9 @@ function typedSet(request: RecordRequest): RecordSet {
 
 function familyOf(type: string, { family }: RecordRequest): Pick<Entry, 'family'> {
   if (family === undefined) return {}
-  if (family !== 4 && family !== 6) throw new Fault('input/invalid', '--family must be 4 or 6')
+  if (family !== 4 && family !== 6) throw new Fault('input/invalid', 'the address family must be 4 or 6')
   if (type !== 'ALIAS')
-    throw new Fault('input/invalid', `--family applies to ALIAS records, and not to ${type}`)
+    throw new Fault('input/invalid', `an address family applies to ALIAS records, and not to ${type}`)
   return { family }
 }
 
@@ -310,7 +310,8 @@ async function withHealth(
 function choiceOf(request: RecordRequest): Omit<Entry, 'ttlS' | 'data'> {
   const { network, weight, isBackup, near } = request
   const check = request.check === undefined ? undefined : recordCheckOf(request.check)
-  if (weight !== undefined && weight > 9999) throw new Fault('input/invalid', '--weight must be at most 9999')
+  if (weight !== undefined && weight > 9999)
+    throw new Fault('input/invalid', 'the weight must be at most 9999')
   if (near !== undefined && !network.edges.some(({ address }) => address === near))
     throw new Fault('input/invalid', `no edge has the address ${near}`, {
       hint: '`inxt status` lists the edges.',

@@ -49,7 +49,7 @@ const dayS = 86_400
 export async function createRedisAccess(request: RedisRequest): Promise<RedisAccess> {
   const { days = 90, tls = false } = request
   if (days < 1 || days > daysMax)
-    throw new Fault('input/invalid', `--days must be from 1 to ${daysMax}, not ${days}`)
+    throw new Fault('input/invalid', `a password lasts from 1 to ${daysMax} days, not ${days}`)
   const name = await labelOf(request.site)
   const { edges: live, suffix } = request.network
   await using chain = await openChainOf(request, live)

@@ -64,7 +64,7 @@ export async function invite(
   const { role, hours = usualInvitation.hours, uses = usualUsesOf(role) } = request
   if (hours < 1 || hours > hoursMax)
     throw new Fault('input/invalid', `an invitation must be valid for 1 to ${hoursMax} hours`)
-  if (uses < 1) throw new Fault('input/invalid', '--uses must be at least 1')
+  if (uses < 1) throw new Fault('input/invalid', 'an invitation needs at least 1 use')
   const { sites, domains } = reachFor(role, request.sites ?? [], request.domains)
   const list = await requireAdministrator(chain, wallet.address)
   const { rpc, addresses } = chain

@@ -17,6 +17,29 @@ test('sentences with a command or an option become advice, and the others keep t
   })
 })
 
+test('the first sentence loses only its clause with a command or an option', () => {
+  for (const [message, text, advice] of [
+    [
+      'the zone is unsigned: run `inxt domain dns sign a`',
+      'the zone is unsigned.',
+      'Run `inxt domain dns sign a`',
+    ],
+    [
+      'www is a tunnel: give it an address, or use `inxt proxy`',
+      'www is a tunnel: give it an address.',
+      'Use `inxt proxy`',
+    ],
+    [
+      'nothing was compared: --from names a server\nTry it.',
+      'nothing was compared.\nTry it.',
+      '--from names a server',
+    ],
+    ['a.example: --ca needs a file', 'a.example: --ca needs a file', ''],
+    ['it is not so: it is otherwise', 'it is not so: it is otherwise', ''],
+  ] as const)
+    assert.deepEqual(splitAdvice(message), { text, advice })
+})
+
 test('what happened stays, and so do names that resemble commands and options', () => {
   for (const text of ['there is no key --note', 'It failed.\n5 edges of .inxt serve xn--bcher-kva.example.'])
     assert.deepEqual(splitAdvice(text), { text, advice: '' })

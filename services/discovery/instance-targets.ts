@@ -20,7 +20,7 @@ export interface ServiceSurroundings extends ServerAccess {
 /** A machine that checks its service itself renews the lease at least this often. */
 export const heartbeatMs = 30_000
 
-export const portUnchecked = notChecked('its public port is not checked, because of --check none')
+export const portUnchecked = notChecked('its public port is not checked, because its checks are off')
 
 export const isTunnelled = ({ isTied, check }: Instance): boolean => isTied && isTunnelCheck(check)
 
