@@ -39,6 +39,13 @@ export class Pauses {
     this.#running.set(client, { pause, steadyUntil: steadyNow + lengthMs })
   }
 
+  /** Gives the running pause of `from` to `client`. Without one, it ends. */
+  move(from: string, client: string | undefined): void {
+    const { pause, steadyUntil } = this.#running.get(from)!
+    this.#running.delete(from)
+    if (client !== undefined) this.#running.set(client, { pause: { ...pause, client }, steadyUntil })
+  }
+
   /** `client` is a name or an address; undefined stands for the pause of all. */
   of(client: string | undefined): Pause | undefined {
     return this.#running.get(client)?.pause

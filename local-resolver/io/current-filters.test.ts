@@ -159,6 +159,19 @@ describe('pauses', () => {
     }
   })
 
+  test('a pause follows a renamed client, and not a removed one into the network of another', async t => {
+    const rest = { name: 'rest', addresses: ['10.0.0.0/24'] }
+    const named = (name: string) => ({ clients: [{ name, addresses: [child] }, rest] })
+    const { filters, expect, pause } = await household(t, named('old'))
+    pause(5, 'old')
+    const [started] = filters.status().pauses
+    filters.use((await household(t, named('new'))).policy)
+    assert.deepEqual(filters.status().pauses, [{ ...started, client: 'new' }])
+    await expect(child, { ads: open })
+    filters.use((await household(t, { clients: [rest] })).policy)
+    assert.deepEqual(filters.status().pauses, [])
+  })
+
   test('a pause ends in time if the clock is set back, and if the machine sleeps', async t => {
     const { clock, state, expect, pause } = await household(t, {})
     for (const [skewMs, waitMs] of [

@@ -49,12 +49,16 @@ export class CurrentFilters implements Disposable {
     return composeFilter(this.#sets.get(undefined)!, this.#ownOf(this.#policy!.clientAt(address)), [])
   }
 
-  /** Applies new settings. The pause of an entry that is gone ends. */
+  /** Applies new settings. The pause of an entry that is gone ends, unless a new entry has the same addresses. */
   use(policy: NamePolicy): void {
+    const before = this.#policy
     this.#policy = policy
-    for (const pause of this.#pauses.all)
-      if (pause.client !== undefined && !isClientAddress(pause.client) && !policy.clientAt(pause.client))
-        this.#pauses.set({ ...pause, client: pause.client, minutes: 0 }, this.#clocks())
+    const added = policy.clients.filter(({ name }) => !before?.clientAt(name))
+    for (const { client } of this.#pauses.all) {
+      if (client === undefined || isClientAddress(client) || policy.clientAt(client)) continue
+      const addresses = `${before?.clientAt(client)?.addresses}`
+      this.#pauses.move(client, added.find(one => `${one.addresses}` === addresses)?.name)
+    }
     this.update()
   }
 

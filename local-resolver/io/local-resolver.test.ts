@@ -161,6 +161,7 @@ describe('the local resolver', { concurrency: 6 }, () => {
       ['rules: ["a b c"]', /rules:1: this is not a valid rule/],
       ['rules:\n  - ||ads.example^', /in quotes/],
       ['rules: ["||a.example^$client=10.0.0.1"]', /not supported.*"clients"/],
+      ['localRecords: [10.0.0.999 nas.lan]', /10.0.0.999 is not an IP address/],
       ['localRecords: [nas.lan 10.0.0.9]', /address must come before.*"10.0.0.9 nas.lan"/],
       ['localRecords: [nas.lan A]', /nas.lan A 192/],
       ['fallback: 9.9.9.9', /encrypted/],

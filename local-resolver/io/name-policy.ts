@@ -124,6 +124,10 @@ export class NamePolicy implements Disposable {
     return client
   }
 
+  get clients(): Client[] {
+    return this.#clients.map(({ client }) => client)
+  }
+
   /** Returns the rules of each entry of `clients` at a time, and for the key undefined the common ones. */
   ruleSets(now: number): Map<Client | undefined, RuleSet> {
     const time = this.timeZone?.localTime(now)

@@ -52,6 +52,8 @@ function records({ records, localRecords }: ResolverSettings): ListSource[] {
 /** The reader of zone files would take the address in `nas.lan 192.168.1.9` for a TTL. */
 function requireAddressFirst(line: string, index: number): void {
   const [, name = '', address = ''] = /^([\w*][\w.-]*)\s+(\S+)$/.exec(line.trim()) ?? []
+  if (/^\d+(\.\d+){3}$/.test(name) && !isIpAddress(name))
+    throw new Fault('config/invalid', `localRecords:${index + 1}: ${name} is not an IP address`)
   if (!isIpAddress(address) || isIpAddress(name)) return
   throw new Fault('config/invalid', `localRecords:${index + 1}: the address must come before the name`, {
     hint: `Write "${address} ${name}".`,

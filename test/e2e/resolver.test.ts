@@ -361,8 +361,14 @@ test('a household edits rules and clients on the page', { skip }, async t => {
 
   await page.getByRole('link', { name: 'Clients' }).click()
   await page.getByLabel('New password').fill('correct horse')
-  await page.getByRole('button', { name: 'Set password' }).click()
-  await page.getByText('The password is set.').waitFor()
+  for (const [again, outcome] of [
+    ['correct hose', 'The two passwords differ.'],
+    ['correct horse', 'The password is set.'],
+  ] as const) {
+    await page.getByLabel('The same again').fill(again)
+    await page.getByRole('button', { name: 'Set password' }).click()
+    await page.getByText(outcome).waitFor()
+  }
   await page.getByRole('link', { name: 'Overview' }).click()
   await page.getByRole('button', { name: 'Sign out' }).click()
   await page.getByRole('link', { name: 'Sign in' }).click()

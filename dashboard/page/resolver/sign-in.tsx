@@ -1,5 +1,6 @@
 // The sign-in, and the form that sets its password.
 
+import { useState } from 'preact/hooks'
 import { Problem } from '../controls/states.tsx'
 import { toast } from '../controls/toasts.tsx'
 import { keepSession, readSession } from '../wallet/session.ts'
@@ -54,8 +55,11 @@ export function PasswordForm() {
   const { status, refresh } = usePage()
   const { hasPassword } = status.access
   const change = useChange()
+  const [isMistyped, setMistyped] = useState(false)
   const save = onForm(async (field, form) => {
     const body = { password: field('password') }
+    setMistyped(body.password !== field('again'))
+    if (body.password !== field('again')) return
     const isChanged = (await change.run('/password', body)) !== undefined
     // The new password applies to this page too.
     const answer = isChanged ? await change.run<{ token: string }>('/sign-in', body) : undefined
@@ -78,11 +82,15 @@ export function PasswordForm() {
           New password
           <input name="password" type="password" autocomplete="new-password" minLength={8} required />
         </label>
+        <label class="fills">
+          The same again
+          <input name="again" type="password" autocomplete="new-password" required />
+        </label>
         <button type="submit" disabled={change.isRunning}>
           Set password
         </button>
       </form>
-      <Problem text={change.problem} />
+      <Problem text={isMistyped ? 'The two passwords differ.' : change.problem} />
     </section>
   )
 }
