@@ -25,7 +25,7 @@ import {
   termsCall,
 } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { type Prices, priceNames, pricesText } from '../../registry-contract/payments/prices.ts'
+import { type Prices, priceNames, pricesInWords } from '../../registry-contract/payments/prices.ts'
 import { namesHeldBy } from '../edges/account-lists.ts'
 import { findDead } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -292,7 +292,7 @@ export class OwnerAccount {
       ...highest([kept?.pricesMax ?? {}, ...edges.map(({ prices }) => prices)]),
       ...choice.pricesMax,
     }
-    if (pricesText(pricesMax) === '')
+    if (pricesInWords(pricesMax) === '')
       throw new Fault(
         'input/invalid',
         'These edges state no prices, or do not answer. Nothing was changed.',
@@ -312,7 +312,7 @@ export class OwnerAccount {
       )
     const daily = least(periodsPerDay * total([...caps.values()], each => each), dailyMax)
     details.push(
-      `The highest prices are ${pricesText(pricesMax)}.`,
+      `The highest prices are ${pricesInWords(pricesMax)}.`,
       `Traffic cannot be proved, so dishonest edges could take ${amountText(daysDefault * daily)} INXT in 30 days.`,
     )
     if (names.length > 0) details.push(`The account pays for these names: ${names.join(', ')}`)

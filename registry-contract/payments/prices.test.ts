@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { costOf, parsePrices, priceOf, pricesText } from './prices.ts'
+import { costOf, parsePrices, priceOf, pricesInWords, pricesText } from './prices.ts'
 
 const one = 10n ** 18n
 
@@ -32,4 +32,11 @@ test('each unit of the meter costs what its quantity costs', () => {
   assert.equal(priceOf({ service: 'hosting', unit: 'cpu-ms' }), undefined, 'the reservation covers it')
   assert.equal(costOf('gb', 1n, one), 10n ** 9n)
   assert.equal(costOf('gb', 1n, 1n), 0n, 'rounded down')
+})
+
+test('prices in words name each quantity that is not free', () => {
+  assert.equal(
+    pricesInWords(parsePrices('cpu-hour=0.05,gb=10,gb-month=0')),
+    '10 INXT for a GB sent, 0.05 INXT for an hour of CPU time',
+  )
 })

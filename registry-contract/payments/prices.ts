@@ -8,10 +8,10 @@ import { parseAmount } from '../../base/text/token-amount.ts'
 
 /** Quantity of one price, in units of the meter. A month has 730 hours. */
 const quantities = {
-  gb: { of: 10n ** 9n, unit: 'bytes' },
-  'gb-month': { of: 730n * 10n ** 9n, unit: 'byte-hours' },
-  'million-requests': { of: 10n ** 6n, unit: 'requests' },
-  'cpu-hour': { of: 3_600_000n, unit: 'cpu-ms' },
+  gb: { of: 10n ** 9n, unit: 'bytes', words: 'a GB sent' },
+  'gb-month': { of: 730n * 10n ** 9n, unit: 'byte-hours', words: 'a GB stored for a month' },
+  'million-requests': { of: 10n ** 6n, unit: 'requests', words: 'a million requests' },
+  'cpu-hour': { of: 3_600_000n, unit: 'cpu-ms', words: 'an hour of CPU time' },
 } as const
 
 export type PriceName = keyof typeof quantities
@@ -36,14 +36,21 @@ export function parsePrices(text: string, source = 'payments.prices'): Prices {
   )
 }
 
+const exact = (wei: bigint): string =>
+  `${wei}`
+    .padStart(19, '0')
+    .replace(/(?=\d{18}$)/, '.')
+    .replace(/\.?0*$/, '')
+
 /** Writes prices as `parsePrices` reads them. */
 export function pricesText(prices: Prices): string {
-  const exact = (wei: bigint): string =>
-    `${wei}`
-      .padStart(19, '0')
-      .replace(/(?=\d{18}$)/, '.')
-      .replace(/\.?0*$/, '')
   return priceNames.flatMap(name => (prices[name] ? `${name}=${exact(prices[name])}` : [])).join()
+}
+
+/** Returns `0.01 INXT for a GB sent, 0.05 INXT for an hour of CPU time`. */
+export function pricesInWords(prices: Prices): string {
+  const named = priceNames.filter(name => prices[name])
+  return named.map(name => `${exact(prices[name]!)} INXT for ${quantities[name].words}`).join(', ')
 }
 
 /** JSON has no large numbers, so prices travel as INXT wei in decimal digits. */
