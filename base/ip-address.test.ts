@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { isIPv4, isIPv6 } from 'node:net'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { addressText, isPrivateAddress, parseIpv4, parseIpv6 } from './ip-address.ts'
 
 describe('IPv4', () => {
@@ -50,15 +50,15 @@ describe('IPv6', () => {
   for (const text of [...bad, '1.2.3.4::', '1:2:3:4::5:6:7:8', '1.2.3.4']) {
     test(`refuses "${text}"`, () => assert.equal(parseIpv6(text), undefined))
   }
-  test('parses its own output and accepts the same addresses as Node', () => {
-    fc.assert(
+  test('parses its own output and accepts the same addresses as Node', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), bytes => {
         const zeros = bytes.map((byte, i) => (bytes[15 - i]! > 128 ? 0 : byte))
         assert.deepEqual(parseIpv6(addressText(zeros)), zeros)
       }),
       { seed: 1, numRuns: 300 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(...'0123af:.:'), maxLength: 20 }), text => {
         assert.equal(parseIpv4(text) !== undefined, isIPv4(text))
         assert.equal(parseIpv6(text) !== undefined, isIPv6(text))

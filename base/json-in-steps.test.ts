@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromUtf8, utf8 } from './bytes.ts'
 import { jsonPieces, readJsonInSteps, writeJsonInSteps } from './json-in-steps.ts'
 import { runToEnd } from './work-in-steps.ts'
@@ -17,9 +17,9 @@ const texts = fc.oneof(
   ),
 )
 
-test('JSON in pieces is accepted and read exactly as by JSON.parse, also after damage', () => {
+test('JSON in pieces is accepted and read exactly as by JSON.parse, also after damage', async () => {
   const damage = fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom('', ...' \n,:"\\[]{}0u'))
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.array(damage, { maxLength: 2 }), pieceLengths, (whole, edits, pieceLength) => {
       let text = whole
       for (const [position, count, added] of edits) {
@@ -38,8 +38,8 @@ test('JSON in pieces is accepted and read exactly as by JSON.parse, also after d
   )
 })
 
-test('pieces of JSON give the same value when each is encoded by itself', () => {
-  fc.assert(
+test('pieces of JSON give the same value when each is encoded by itself', async () => {
+  await fc.assert(
     fc.property(texts, pieceLengths, (text, pieceLength) => {
       const value = { absent: undefined, list: [JSON.parse(text), undefined], text }
       const bytes = Buffer.concat(Array.from(jsonPieces(value, pieceLength), utf8))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { integerBelow, seededRandom } from './random.ts'
 import { createSieve } from './sieve-cache.ts'
 
@@ -43,9 +43,9 @@ describe('sieve', () => {
     assert.equal(sieve.get('small'), 10)
   })
 
-  test('behaves as a direct model of the paper, and never exceeds its limit', () => {
+  test('behaves as a direct model of the paper, and never exceeds its limit', async () => {
     const operation = fc.tuple(fc.constantFrom('get', 'set', 'delete'), fc.nat(12))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 200 }), operations => {
         const sieve = sized(5)
         const queue: { key: string; seen: boolean }[] = [] // oldest first

@@ -32,7 +32,7 @@ export class SortedMap<Value> {
 
   /** Returns the last entry whose key is not after `key`. */
   atOrBefore(key: string): [string, Value] | undefined {
-    for (let node = this.#root; ; ) {
+    for (let node = this.#root; ;) {
       const at = indexOf(node, key)
       if (at < 0) return undefined
       if (node.isLeaf) return [node.keys[at]!, node.items[at] as Value]
@@ -43,7 +43,7 @@ export class SortedMap<Value> {
   /** Returns the first entry whose key is not before `key`. */
   atOrAfter(key: string): [string, Value] | undefined {
     let next: string | undefined
-    for (let node = this.#root; ; ) {
+    for (let node = this.#root; ;) {
       let at = indexOf(node, key)
       if (node.isLeaf) {
         if (at < 0 || node.keys[at] !== key) at++

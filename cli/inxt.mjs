@@ -2,7 +2,7 @@
 // Entry point of the `inxt` command, in plain JavaScript that every Node.js can read.
 //
 // An installed package runs the JavaScript that was built from the sources, and so does a checkout whose sources are
-// still the same (`npm install` builds them). Otherwise the checkout runs its TypeScript directly. All need Node.js 24.
+// still the same (`npm install` builds them). Otherwise the checkout runs its TypeScript directly. All need Node.js 26.
 // With an older one, this file hands over to the Node.js that npm installed beside the package.
 
 import module from 'node:module'
@@ -14,7 +14,7 @@ const { constants } = require('node:os')
 const { dirname, join } = require('node:path')
 const { fileURLToPath } = require('node:url')
 
-const majorMin = 24
+const majorMin = 26
 // Test inputs: cli/main.ts deploy/build.ts
 /** In an installed package; beside the built files, where the devnet starts its edges from. */
 const built = ['../dist/cli/main.js', './main.js']

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
-import ignorePackage from 'ignore'
+import * as fc from 'fast-check'
+import createIgnoreList from 'ignore'
 import { ignoreMistake } from './ignore-mistake.ts'
 
 test('sound patterns pass', () => {
@@ -19,13 +19,13 @@ test('sound patterns pass', () => {
     assert.equal(ignoreMistake(pattern), undefined, pattern)
 })
 
-test('after any slip, a pattern leaves its file out or is named', () => {
+test('after any slip, a pattern leaves its file out or is named', async () => {
   const before = fc.constantFrom('', '', '/', './', '.\\', ' ', '\t', '\u00a0', '\u200b', '"', '“', '// ')
   const middle = fc.constantFrom('/a.txt', '/*.txt', '/', '\\a.txt', '\\*.txt', '\\', '/*.{txt,md}')
   const after = fc.constantFrom('', '', ' ', '\t', '\u00a0', ',', ';', ' # why', ' // why', ', *.md', ' *.md')
   const property = fc.property(before, middle, after, (a, b, c) => {
     const pattern = `${a}drafts${b}${c}`
-    assert.ok(ignoreMistake(pattern) ?? ignorePackage.default().add(pattern).ignores('drafts/a.txt'))
+    assert.ok(ignoreMistake(pattern) ?? createIgnoreList().add(pattern).ignores('drafts/a.txt'))
   })
-  fc.assert(property, { seed: 1, numRuns: 1000 })
+  await fc.assert(property, { seed: 1, numRuns: 1000 })
 })

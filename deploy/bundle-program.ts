@@ -109,7 +109,7 @@ async function bundle(
     resolve: { alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' } },
     // The paths of tsconfig.json lead to declarations.
     tsconfig: false,
-    transform: { target: 'node24' },
+    transform: { target: 'node26' },
     treeshake: {
       moduleSideEffects: [
         { external: true, sideEffects: false },

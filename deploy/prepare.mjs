@@ -48,9 +48,9 @@ if (!existsSync(link) && existsSync(join(installed, 'node'))) {
   symlinkSync(relative(dirname(link), join(installed, 'node')), link)
 }
 const node =
-  Number.parseInt(process.versions.node, 10) >= 24
+  Number.parseInt(process.versions.node, 10) >= 26
     ? process.execPath
     : (['node', 'node.exe'].map(name => join(installed, name)).find(existsSync) ??
-      fail(`The build needs Node.js 24 on this system. This is Node.js ${process.versions.node}.`))
+      fail(`The build needs Node.js 26 on this system. This is Node.js ${process.versions.node}.`))
 const [script, ...words] = process.argv.slice(2)
 run(node, [join(root, 'deploy', script), ...words], { stdio: 'inherit' })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { collect } from './semantics/body.ts'
 import type { Field } from './semantics/message.ts'
 import { createTestIngress, request } from './transcripts/testing-sites.ts'
@@ -60,7 +60,7 @@ test('every request gets exactly one well-formed response', async () => {
     .tuple(hosts, fc.array(fc.tuple(name, value), { maxLength: 4 }))
     .map(([host, rest]) => [host, ...rest])
   await fc.assert(
-    fc.asyncProperty(method, target, fields, async (method, target, fields) => {
+    fc.property(method, target, fields, async (method, target, fields) => {
       const { status, body, sizeBytes, fields: out } = await ingress(request({ method, target, fields }))
       assert.ok(status >= 200 && status < 505 && status !== 500, `${status}`)
       for (const [key, text] of out) assert.match(`${key}: ${text}`, /^[!-9;-~]+: [\t\x20-\x7e]*$/)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes } from '../base/bytes.ts'
 import { isFault } from '../base/fault.ts'
 import { encodeStreamFrame, FrameSplitter, streamFrameBytesMax } from './frames.ts'
@@ -57,8 +57,8 @@ test('rejects a length above the bound before buffering', () => {
   )
 })
 
-test('a stream of random bytes throws a Fault or yields frames', () => {
-  fc.assert(
+test('a stream of random bytes throws a Fault or yields frames', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 20 }), chunks => {
       const splitter = new FrameSplitter()
       try {

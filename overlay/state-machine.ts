@@ -13,8 +13,7 @@
 import type { PeerId } from './peer-id.ts'
 
 export type Effect<Message, Event, Destination = PeerId> =
-  | { do: 'send'; to: Destination; message: Message }
-  | { do: 'emit'; event: Event }
+  { do: 'send'; to: Destination; message: Message } | { do: 'emit'; event: Event }
 
 export interface StateMachine<Message, Event, Destination = PeerId> {
   receive(message: Message, from: Destination, now: number): Effect<Message, Event, Destination>[]

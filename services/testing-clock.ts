@@ -17,7 +17,7 @@ export class TestClock implements Clock {
 
   /** Runs what is due, and what follows from it. */
   async pass(ms: number, stepMs = 50): Promise<void> {
-    for (const end = this.#now + ms; this.#now < end; ) {
+    for (const end = this.#now + ms; this.#now < end;) {
       this.#now += stepMs
       for (const timer of [...this.#timers]) {
         if (timer.at > this.#now) continue

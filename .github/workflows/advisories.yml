@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - name: Build the package and its SBOM
         run: npm ci
       - uses: docker://ghcr.io/google/osv-scanner:v2.6.0
@@ -32,6 +32,6 @@ jobs:
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - name: Check that the pinned Node.js is the newest
         run: node deploy/prepare.mjs check-node.ts

@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - id: list
         shell: bash
         run: |
@@ -30,7 +30,7 @@ jobs:
         name: ${{ fromJSON(needs.list.outputs.names) }}
     runs-on: ubuntu-latest
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: ${{ matrix.name == 'installation-kernel' && 120 || 45 }}
     steps:

@@ -9,7 +9,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci && npm pack
       - uses: actions/upload-artifact@v4
         with: { name: package, path: inxt-*.tgz }
@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: actions/download-artifact@v4
         with: { name: package }
       - if: runner.os == 'Linux'

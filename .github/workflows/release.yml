@@ -13,7 +13,7 @@ jobs:
   build:
     runs-on: ubuntu-latest
     # The add-ons may need the C library of the system that has compiled them.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4

@@ -15,7 +15,7 @@ jobs:
         part: [quick, system 1/4, system 2/4, system 3/4, system 4/4]
     runs-on: ubuntu-latest
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 30
     steps:

@@ -26,14 +26,7 @@ export type OpenCaller = 'page' | 'anybody'
 
 /** Action that a grant can permit. */
 export type GrantAction =
-  | 'publish'
-  | 'publish-previews'
-  | 'statistics'
-  | 'logs'
-  | 'secretNames'
-  | 'values'
-  | 'command'
-  | 'manage'
+  'publish' | 'publish-previews' | 'statistics' | 'logs' | 'secretNames' | 'values' | 'command' | 'manage'
 
 /** A route that acts for a site names the action that its caller needs (registry-contract/names/rights.ts). */
 type Access =

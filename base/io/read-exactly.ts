@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream'
 /** Rejects if the stream closes early. */
 export async function readExactly(stream: Duplex, bytes: number): Promise<Buffer> {
   const parts: Buffer[] = []
-  for (let missing = bytes; missing > 0; ) {
+  for (let missing = bytes; missing > 0;) {
     const part: Buffer | null = stream.read(Math.min(missing, stream.readableLength) || undefined)
     if (part === null) await nextEvent(stream)
     else {

@@ -39,7 +39,7 @@ export class Shell {
       if (this.#child?.stdin.destroyed) this.#child = undefined
       this.start()
       this.#child!.stdin.write(`${join(args)}\n`)
-      for (let text = ''; ; ) {
+      for (let text = ''; ;) {
         const { done, value = '' } = await this.#output!.next()
         text += value
         const [output, code, rest] = text.split('\0')

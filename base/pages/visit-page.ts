@@ -153,7 +153,7 @@ async function readBody(
   const isEndless = !('content-length' in headers) && isEndlessType(headerOf(headers, 'content-type'))
   const iterator = body[Symbol.asyncIterator]()
   try {
-    for (let left = isEndless ? 0 : bytesMax; left > 0 && !signal.aborted; ) {
+    for (let left = isEndless ? 0 : bytesMax; left > 0 && !signal.aborted;) {
       const next = await iterator.next()
       if (next.done) return
       // The sender may reuse its buffer.

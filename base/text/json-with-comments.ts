@@ -76,7 +76,7 @@ export function* keysOf(text: string): Generator<JsonKey> {
   }
   const open: { readonly parent: JsonKey | undefined; readonly names: Set<string> }[] = []
   let key: JsonKey | undefined
-  for (let first = next(); first !== undefined; ) {
+  for (let first = next(); first !== undefined;) {
     if (first === '{') open.push({ parent: key, names: new Set() })
     else if (first === '}') key = open.pop()!.parent
     const [name, line] = [scanner.getTokenValue(), scanner.getTokenStartLine() + 1]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fault } from '../fault.ts'
 import { printableJson, printableLines, printableText } from './printable-text.ts'
 import { anyText } from './testing-text.ts'
@@ -26,8 +26,8 @@ test('errors contain text from others as text', () => {
   assert.deepEqual([message, hint], ['\\x1b[2Jgone', '\\x9b2J'])
 })
 
-test('JSON keeps its value and contains no control character', () => {
-  fc.assert(
+test('JSON keeps its value and contains no control character', async () => {
+  await fc.assert(
     fc.property(anyText(), text => {
       const json = printableJson(JSON.stringify({ text }, null, 2))
       assert.equal(JSON.parse(json).text, text)

@@ -1,6 +1,6 @@
 // Random text for property tests, lone surrogates included.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** Replaces `fc.string({ unit: 'binary' })`, which takes a second to fill a table of all characters. */
 export function anyText(maxLength = 10): fc.Arbitrary<string> {

@@ -125,7 +125,7 @@ async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<st
   ])
   let message: Awaited<typeof outcome> | undefined
   // The edge makes progress while its log grows.
-  for (let bytes = await logBytes(plan); message === undefined; ) {
+  for (let bytes = await logBytes(plan); message === undefined;) {
     message = await within(realClock, stalledMs, outcome)
     const before = bytes
     bytes = await logBytes(plan)

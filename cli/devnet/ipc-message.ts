@@ -4,8 +4,7 @@ import type { FaultCode } from '../../base/fault.ts'
 
 /** The first message of an edge: ready, or the fault that prevented it. */
 export type IpcMessage =
-  | { readonly ready: true }
-  | { readonly fault: { code: FaultCode; what: string; hint: string } }
+  { readonly ready: true } | { readonly fault: { code: FaultCode; what: string; hint: string } }
 
 /** Delay of the gossip to all edges but the one at the address `except`. */
 export interface GossipDelay {

@@ -89,7 +89,7 @@ export async function carryRequests(
     }
     socket.once('close', used)
     socket.once('end', () => waiting.has(socket) && socket.destroy())
-    socket.once('data', first => {
+    socket.once('data', (first: Buffer) => {
       used()
       socket.setKeepAlive(true, unusedMs)
       void target.join(socket, isTcp ? first.subarray(1) : first)

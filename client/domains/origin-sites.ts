@@ -124,7 +124,7 @@ class Hosts {
   /** Returns `first` and the names of this zone to which its aliases lead. */
   chain(first: string | undefined): string[] {
     const names: string[] = []
-    for (let name = first; name !== undefined && names.length < aliasesMax; ) {
+    for (let name = first; name !== undefined && names.length < aliasesMax;) {
       names.push(name)
       const [target] = this.#data(name, 'CNAME', 'ALIAS')
       name = target && this.inside(target)

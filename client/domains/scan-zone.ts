@@ -121,7 +121,7 @@ async function walkChain(
   apex: Name,
 ): Promise<Map<Name, number[]> | undefined> {
   const chain = new Map<Name, number[]>()
-  for (let name = apex; chain.size < namesMax; ) {
+  for (let name = apex; chain.size < namesMax;) {
     const { records } = await askServers(servers, name, types.NSEC)
     const link = records.find(({ type }) => type === types.NSEC)
     if (link === undefined) return undefined

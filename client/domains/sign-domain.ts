@@ -201,7 +201,7 @@ async function requireDsExpired(session: DomainSession): Promise<void> {
 }
 
 async function hasParentAtEdges({ domain, zone }: DomainSession): Promise<boolean> {
-  for (let above = domain; above.includes('.'); ) {
+  for (let above = domain; above.includes('.');) {
     above = above.slice(above.indexOf('.') + 1)
     const params = { domain: above }
     const answer = await callEdge(zone.answering[0]!, domainApi.delegation, { params }).catch(withoutFault)

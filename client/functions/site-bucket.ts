@@ -32,7 +32,7 @@ export class SiteBucket {
   /** Fault content/mismatch if the object is replaced meanwhile. */
   async *get(key: string): AsyncGenerator<Uint8Array> {
     let version: string | undefined
-    for (let offset = 0, sizeBytes = 1; offset < sizeBytes; ) {
+    for (let offset = 0, sizeBytes = 1; offset < sizeBytes;) {
       const answer = await this.#ask(objectsApi.read, { body: { ...this.#bucket, key, offset } })
       const bytes = Buffer.from(answer.bytes, 'base64')
       version ??= answer.version

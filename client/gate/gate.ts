@@ -2,7 +2,7 @@
 //
 // The other files of this folder only report findings. Consent to costs, such as --yes, has no effect here.
 
-import ignorePackage from 'ignore'
+import createIgnoreList from 'ignore'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -88,7 +88,7 @@ export function withoutAllowed<Found extends Finding>(
 
 /** `patterns` have the syntax of .gitignore. */
 export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
-  const list = ignorePackage.default({ ignorecase: false, allowRelativePaths: true }).add([...patterns])
+  const list = createIgnoreList({ ignorecase: false, allowRelativePaths: true }).add([...patterns])
   return path => list.ignores(path)
 }
 

@@ -4,7 +4,7 @@
 
 import { existsSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import ignorePackage from 'ignore'
+import createIgnoreList from 'ignore'
 import { readOptionalText } from '../../base/io/file.ts'
 import { createSelection, type SelectionOptions } from '../../content/io/excluded-files.ts'
 import { type FolderScan, requireFolder, type ScannedFile } from '../../content/io/scan-folder.ts'
@@ -150,6 +150,6 @@ export async function listFiles(folder: string, ...filters: string[]): Promise<S
 async function readIgnoreFile(top: string): Promise<IsIgnored | undefined> {
   const text = await readOptionalText(join(top, '.gitignore'))
   if (text === undefined) return undefined
-  const rules = ignorePackage.default({ allowRelativePaths: true }).add(text)
+  const rules = createIgnoreList({ allowRelativePaths: true }).add(text)
   return rules.ignores('index.html') ? undefined : path => rules.ignores(path)
 }

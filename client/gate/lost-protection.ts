@@ -1,7 +1,7 @@
 // Finds protection that a site had at its former host, and would lack here. It stops a site that is live already, too.
 
 import { basename, dirname, join } from 'node:path'
-import ignorePackage from 'ignore'
+import createIgnoreList from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
@@ -130,8 +130,8 @@ function restrictsAtFirebase(text: string, paths: readonly string[]): boolean {
     const { ignore = [], redirects = [] } = Object(site)
     return [ignore, [redirects].flat().map(rule => Object(rule).source?.replace?.(/:\w+\*?/g, '*'))].flat()
   })
-  const list = ignorePackage
-    .default({ allowRelativePaths: true })
-    .add(patterns.filter(one => typeof one === 'string'))
+  const list = createIgnoreList({ allowRelativePaths: true }).add(
+    patterns.filter(one => typeof one === 'string'),
+  )
   return paths.some(path => path !== 'firebase.json' && list.ignores(path))
 }

@@ -1,6 +1,6 @@
 // Finds lines of rule files and of .inxtignore that are valid, but cannot do what their writer meant.
 
-import ignorePackage from 'ignore'
+import createIgnoreList from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { meantPatterns } from '../../content/ignore-mistake.ts'
 import type { MistypedPattern } from '../../content/io/excluded-files.ts'
@@ -42,7 +42,7 @@ export async function findMistypedRules(read: VersionFiles['read']): Promise<Fla
 /** No version has its patterns. So a mistake counts as live if the files that it fails to leave out are live. */
 export function findMistypedPatterns(mistakes: readonly MistypedPattern[], paths: readonly string[]): Flaw[] {
   return mistakes.map(({ pattern, what }) => {
-    const meant = ignorePackage.default({ allowRelativePaths: true }).add(meantPatterns(pattern))
+    const meant = createIgnoreList({ allowRelativePaths: true }).add(meantPatterns(pattern))
     const missed = paths.filter(path => meant.ignores(path)).slice(0, lookupsMax)
     const isIn = async (live: VersionFiles) =>
       missed.length > 0 && (await Promise.all(missed.map(path => hasFile(live, path)))).every(Boolean)

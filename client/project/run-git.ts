@@ -48,7 +48,7 @@ export async function requireGit(folder: string, ...args: string[]): Promise<str
     if (repository === undefined) return undefined
     const { code, stderr, message } = cause as ExecFileException
     const isMissing = code === 'ENOENT'
-    const reason = isMissing ? 'git is not installed' : stderr?.trim() || message
+    const reason = isMissing ? 'git is not installed' : stderr?.toString().trim() || message
     const lines = `git cannot read the repository ${repository}: ${reason}`.split(/\n\s*/)
     throw new Fault('config/unreadable', lines.map(line => printableText(line)).join('\n'), {
       cause,

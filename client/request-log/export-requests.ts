@@ -100,7 +100,7 @@ export async function mergePages(
   if (readers.length > 0 && readers.every(({ fault }) => fault)) throw readers[0]!.fault
   if (head !== '') await write(head)
   let lines = 0
-  for (let open = readers; (open = open.filter(({ waiting }) => waiting.length > 0)).length > 0; ) {
+  for (let open = readers; (open = open.filter(({ waiting }) => waiting.length > 0)).length > 0;) {
     const untilAt = Math.min(...open.map(({ waiting }) => waiting.at(-1)!.at))
     const due = open.flatMap(reader => reader.take(untilAt)).sort((a, b) => a.at - b.at)
     lines += due.length

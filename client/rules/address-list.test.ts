@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { unlessFault } from '../../base/fault.ts'
 import { parseAddressList } from './address-list.ts'
 
@@ -15,7 +15,7 @@ test('an empty list and a wrong line are refused', () => {
     assert.throws(() => parseAddressList(`::1\n${line}`, 'list'), /list, line 2: /)
 })
 
-test('a list gives both of two addresses, whatever stands between them, or names the line', () => {
+test('a list gives both of two addresses, whatever stands between them, or names the line', async () => {
   const gap = fc.string({ unit: fc.constantFrom(...',;"“ \t\u00a0\r\n'), minLength: 1, maxLength: 3 })
   const property = fc.property(gap, between => {
     // A semicolon after a space begins a comment.
@@ -24,5 +24,5 @@ test('a list gives both of two addresses, whatever stands between them, or names
     if (found) assert.deepEqual(found, ['192.0.2.1', '192.0.2.2'])
     else assert.throws(() => parseAddressList(`192.0.2.1${between}192.0.2.2`, 'list'), /list, line \d/)
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })

@@ -10,7 +10,7 @@ export interface NodeImage {
   readonly note?: string
 }
 
-const usual = { image: 'node:24-trixie', major: 24 }
+const usual = { image: 'node:26-trixie', major: 26 }
 const codeNames: Readonly<Record<string, string>> = {
   hydrogen: '18',
   iron: '20',
@@ -19,6 +19,7 @@ const codeNames: Readonly<Record<string, string>> = {
   lithium: '26',
 }
 const majorMin = 18
+const trixieMajorMin = 24
 /** Earlier minor versions have no image with Debian 12, whose curl and pip the jobs need. */
 const minorMin: Readonly<Record<number, number>> = { 18: 17, 20: 4 }
 const sources = [
@@ -47,7 +48,7 @@ export function nodeImageFor(base: string, ofHost: string | undefined): NodeImag
   if (major < majorMin || major === 19) return instead(usual)
   if (minor < (minorMin[major] ?? 0)) return instead({ image: `node:${major}-bookworm`, major })
   if (version === `${usual.major}`) return usual
-  return { image: `node:${version}-${major > usual.major ? 'trixie' : 'bookworm'}`, major }
+  return { image: `node:${version}-${major >= trixieMajorMin ? 'trixie' : 'bookworm'}`, major }
 }
 
 /** Reduces an alias of nvm, or the last alternative of a range, to a version. */

@@ -75,17 +75,17 @@ test('a workflow replaces no pipeline, and takes no code from the name of a bran
 test("a workflow has the project's Node.js, a locale and Git LFS", async () => {
   const engines = (node: string) => ({ 'package.json': JSON.stringify({ engines: { node } }) })
   const rows: [files: Record<string, string>, tag: string, isNoted?: boolean][] = [
-    [{}, '24-trixie'],
+    [{}, '26-trixie'],
     [{ '.nvmrc': '# pinned\nv20.11.1\r\n', ...engines('>=18') }, '20.11.1-bookworm'],
     [{ '.nvmrc': '20', 'site/.nvmrc': 'lts/jod' }, '22-bookworm'],
     [{ '.tool-versions': 'ruby 3\nnodejs 26.1.0' }, '26.1.0-trixie'],
     [{ '.nvmrc': 'lts/*\n' }, 'lts-trixie'],
     [{ '.nvmrc': 'lts/lithium' }, '26-trixie'],
-    [engines('>=18'), '24-trixie'],
+    [engines('>=18'), '26-trixie'],
     [engines('^20.19 || ^22.12'), '22-bookworm'],
     [engines('>=20 <21'), '20-bookworm'],
     [{ '.node-version': '18.12.0' }, '18-bookworm', true],
-    [{ '.nvmrc': '$(id)' }, '24-trixie', true],
+    [{ '.nvmrc': '$(id)' }, '26-trixie', true],
   ]
   for (const [files, tag, isNoted = false] of rows) {
     const { text, notes } = await plan('github', { ...page, ...files })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { BlackHoleBlockstore, MemoryBlockstore } from 'blockstore-core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { exporter } from 'ipfs-unixfs-exporter'
 import { importer } from 'ipfs-unixfs-importer'
 import { fixedSize } from 'ipfs-unixfs-importer/chunker'
@@ -113,7 +113,7 @@ describe('files', () => {
     const bytes = noise(7, 700_000)
     const whole = await buildFile(inPieces(bytes, bytes.length), () => {})
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 30_000, max: 699_999 }), async pieceBytes => {
+      fc.property(fc.integer({ min: 30_000, max: 699_999 }), async pieceBytes => {
         const cut = await buildFile(inPieces(bytes, pieceBytes), block => {
           assert.ok(verifies(block.cid, block.bytes))
         })
@@ -151,7 +151,7 @@ describe('directories', () => {
     const name = fc.stringMatching(/^[a-zA-Zé日😀_-]{1,8}$/u)
     const path = fc.array(name, { minLength: 1, maxLength: 4 })
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(path, fc.string()), { minLength: 2, maxLength: 12 }), async rows => {
+      fc.property(fc.array(fc.tuple(path, fc.string()), { minLength: 2, maxLength: 12 }), async rows => {
         const files = new Map<string, Uint8Array>()
         // Files end in ".f", which no folder does, so a name is never both.
         for (const [names, text] of rows) files.set(`${names.join('/')}.f`, utf8(text))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { CarReader, CarWriter } from '@ipld/car'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
 import { concatBytes, fromHex, utf8 } from '../../base/bytes.ts'
@@ -174,7 +174,7 @@ test('damaged streams cause only Faults', async () => {
   // Most of the damage is in the header and the start of the first section.
   const early = fc.array(fc.tuple(fc.nat(110), fc.nat(255)), { minLength: 1, maxLength: 3 })
   await fc.assert(
-    fc.asyncProperty(fc.oneof(damage, early), async changes => {
+    fc.property(fc.oneof(damage, early), async changes => {
       const corrupted = Uint8Array.from(bytes)
       for (const [at, byte] of changes) corrupted[at] = byte
       try {
@@ -186,7 +186,7 @@ test('damaged streams cause only Faults', async () => {
     { seed: 1, numRuns: 500 },
   )
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async noisy => {
+    fc.property(fc.uint8Array({ maxLength: 200 }), async noisy => {
       try {
         await readAll(inPieces(noisy, 9))
       } catch (error) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { anyText } from '../../base/text/testing-text.ts'
 import {
@@ -28,8 +28,8 @@ const cid = fc
   .tuple(fc.constantFrom(rawCodec, dagPbCodec), fc.uint8Array({ maxLength: 40 }))
   .map(([codec, bytes]) => cidOf(codec, bytes))
 
-test('parse and decode throw only Faults', () => {
-  fc.assert(
+test('parse and decode throw only Faults', async () => {
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),
@@ -41,7 +41,7 @@ test('parse and decode throw only Faults', () => {
     ),
     runs,
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 160 }), bytes => {
       onlyFaults(() => decodeCid(bytes))
       onlyFaults(() => decodeContenthash(Uint8Array.from([0xe3, 0x01, ...bytes])))
@@ -50,8 +50,8 @@ test('parse and decode throw only Faults', () => {
   )
 })
 
-test('a changed byte causes at most a Fault', () => {
-  fc.assert(
+test('a changed byte causes at most a Fault', async () => {
+  await fc.assert(
     fc.property(cid, fc.nat(35), fc.nat(255), (good, at, byte) => {
       onlyFaults(() => decodeCid(good.bytes.with(at, byte)))
     }),
@@ -59,8 +59,8 @@ test('a changed byte causes at most a Fault', () => {
   )
 })
 
-test('every encoding is read back', () => {
-  fc.assert(
+test('every encoding is read back', async () => {
+  await fc.assert(
     fc.property(cid, good => {
       assert.equal(formatCid(good), good.toString())
       assert.ok(parseCid(formatCid(good)).equals(good))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { concatBytes, equalBytes, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -183,7 +183,7 @@ describe('verification', () => {
   test('any bytes result in blocks or a Fault', async () => {
     const car = concatBytes(await listed(exportCar(small.get, wanted)))
     const damage = fc.record({ at: fc.nat(car.length - 1), to: fc.nat(255), cut: fc.nat(car.length) })
-    const tried = fc.asyncProperty(damage, async ({ at, to, cut }) => {
+    const tried = fc.property(damage, async ({ at, to, cut }) => {
       const bytes = car.slice(0, Math.max(at + 1, cut))
       bytes[at] = to
       try {
@@ -212,7 +212,7 @@ test('export and verification agree on any tree, path, range and duplicates', as
       }),
     ),
   })
-  const property = fc.asyncProperty(choice, async ({ file, other, scope, duplicates, path, bytes }) => {
+  const property = fc.property(choice, async ({ file, other, scope, duplicates, path, bytes }) => {
     const world = await buildFixture({ x: { file, other } }, 16)
     const range = bytes && { first: bytes.first, last: bytes.last ?? undefined }
     const selection = selectionOf(world, {

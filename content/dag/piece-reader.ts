@@ -49,7 +49,7 @@ export class PieceReader {
       return ahead
     }
     const bytes = allocate(length)
-    for (let filled = 0; ; ) {
+    for (let filled = 0; ;) {
       const part = this.#piece.subarray(this.#offset, this.#offset + length - filled)
       bytes.set(part, filled)
       filled += part.length

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, mock, test } from 'node:test'
 import { MemoryBlockstore } from 'blockstore-core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { exporter } from 'ipfs-unixfs-exporter'
 import { importer } from 'ipfs-unixfs-importer'
 import { fixedSize } from 'ipfs-unixfs-importer/chunker'
@@ -32,7 +32,7 @@ describe('reading', () => {
     const bytes = noise(1, 5000)
     const { root, get } = await buildFixture(bytes, 1) // 5,000 leaves, 29 nodes, a root
     await fc.assert(
-      fc.asyncProperty(fc.nat(4900), fc.nat(400), async (start, length) => {
+      fc.property(fc.nat(4900), fc.nat(400), async (start, length) => {
         assert.deepEqual(await read(get, root, start, start + length), bytes.subarray(start, start + length))
       }),
       { seed: 1, numRuns: 40 },
@@ -45,9 +45,9 @@ describe('reading', () => {
   test('any range as files, of which the reader sends any part', async () => {
     const bytes = noise(7, 5000)
     const { root, blocks, get } = await buildFixture(bytes, 10) // 500 leaves
-    const sent = fc.infiniteStream(fc.double({ min: 0, max: 1, noNaN: true }))
+    const sent = fc.iterator(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: Infinity })
     await fc.assert(
-      fc.asyncProperty(fc.nat(4999), fc.nat(3000), sent, async (start, length, shares) => {
+      fc.property(fc.nat(4999), fc.nat(3000), sent, async (start, length, shares) => {
         const received: Uint8Array[] = []
         for await (const part of readParts({
           get,
@@ -61,7 +61,7 @@ describe('reading', () => {
             const files = part.parts.map(({ path, start, end }) =>
               blocks.get(path)!.bytes.subarray(start, end),
             )
-            part.sentBytes = Math.round(shares.next().value * part.length)
+            part.sentBytes = Math.round(shares.next().value! * part.length)
             received.push(concatBytes(files).subarray(0, part.sentBytes))
           }
         }

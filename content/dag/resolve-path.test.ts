@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { blockOf } from './block.ts'
@@ -155,7 +155,7 @@ describe('paths', () => {
     }
     assert.ok(loads <= Math.ceil(6000 / 97) * 5, `${loads} blocks`)
     await fc.assert(
-      fc.asyncProperty(fc.string({ minLength: 1 }), async name => {
+      fc.property(fc.string({ minLength: 1 }), async name => {
         assert.equal((await resolvePath(get, root, name)).kind === 'file', manyNames.includes(name))
       }),
       { seed: 1, numRuns: 200, examples: [['00'], ['0']] },

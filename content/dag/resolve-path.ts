@@ -23,9 +23,7 @@ export type GetOnPath = (cid: CID, rest?: string) => Promise<Uint8Array>
 export type Decode = (cid: CID, bytes: Uint8Array) => Node
 
 export type Resolved =
-  | { kind: 'file'; cid: CID; sizeBytes: number }
-  | { kind: 'directory'; cid: CID }
-  | { kind: 'missing' }
+  { kind: 'file'; cid: CID; sizeBytes: number } | { kind: 'directory'; cid: CID } | { kind: 'missing' }
 
 /** The node at the end of a path. */
 export type PathEnd = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { buildTrie, isTrie, slotBits, slotLabel } from './sharded-directory.ts'
 
@@ -16,12 +16,12 @@ test('the bit field of occupied slots omits leading zero bytes', () => {
   assert.equal(slotLabel(10), '0A')
 })
 
-test('a trie contains every entry once, whatever the order of insertion', () => {
+test('a trie contains every entry once, whatever the order of insertion', async () => {
   const names = (trie: ReturnType<typeof buildTrie<{ name: string }>>): string[] =>
     [...trie.slots]
       .sort(([a], [b]) => a - b)
       .flatMap(([, there]) => (isTrie(there) ? names(there) : [there.name]))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.string(), { maxLength: 200 }), all => {
       const there = names(buildTrie(all.map(name => ({ name }))))
       const reverse = names(buildTrie(all.toReversed().map(name => ({ name }))))

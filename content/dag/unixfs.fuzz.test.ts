@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { cidOf, dagPbCodec } from './cid.ts'
 import { decodeNode } from './decode-node.ts'
@@ -29,16 +29,16 @@ function onlyFaults(decode: () => unknown): void {
   }
 }
 
-test('an encoded value is decoded unchanged', () => {
-  fc.assert(
+test('an encoded value is decoded unchanged', async () => {
+  await fc.assert(
     fc.property(unixfs, value => assert.deepEqual(decodeUnixfs(encodeUnixfs(value)), value)),
     runs,
   )
 })
 
-test('any bytes cause only Faults, as UnixFS or as a node', () => {
+test('any bytes cause only Faults, as UnixFS or as a node', async () => {
   const name = cidOf(dagPbCodec, new Uint8Array(0))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 120 }), bytes => {
       onlyFaults(() => decodeUnixfs(bytes))
       onlyFaults(() => decodeNode(name, bytes))
@@ -49,8 +49,8 @@ test('any bytes cause only Faults, as UnixFS or as a node', () => {
   )
 })
 
-test('damaged encodings cause only Faults', () => {
-  fc.assert(
+test('damaged encodings cause only Faults', async () => {
+  await fc.assert(
     fc.property(unixfs, fc.nat(), fc.nat(255), (value, at, byte) => {
       const bytes = encodeUnixfs(value)
       onlyFaults(() => decodeUnixfs(bytes.with(at % bytes.length, byte)))

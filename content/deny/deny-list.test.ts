@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import { DeniedContent } from './denied-content.ts'
 import { DenyList } from './deny-list.ts'
@@ -22,7 +22,7 @@ const v1 = 'bafybeihrw75yfhdx5qsqgesdnxejtjybscwuclpusvxkuttep6h7pkgmze'
 const legacy = 'bafybeiefwqslmf6zyyrxodaxx4vwqircuxpza5ri45ws3y5a62ypxti42e'
 const blake = 'bafyb4ieqht3b2rssdmc7sjv2cy2gfdilxkfh7623nvndziyqnawkmo266a'
 
-test('a list denies both of two names, whatever stands around them, or names the line', () => {
+test('a list denies both of two names, whatever stands around them, or names the line', async () => {
   const gap = fc.string({ unit: fc.constantFrom(...',;"“ \t\u00a0\u200b\r\n'), minLength: 1, maxLength: 3 })
   const property = fc.property(gap, gap, (between, end) => {
     const list = new DenyList()
@@ -30,7 +30,7 @@ test('a list denies both of two names, whatever stands around them, or names the
     if (list.errors.length > 0) assert.match(list.errors[0]!, /^test\.deny:\d+: /)
     else assert.ok(list.deniesName(['a.example']) && list.deniesName(['b.example']))
   })
-  fc.assert(property, { seed: 1, numRuns: 1000 })
+  await fc.assert(property, { seed: 1, numRuns: 1000 })
 })
 
 describe('a deny list', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { parseCid } from '../dag/cid.ts'
 import { LatencyQuantiles } from './latency-quantiles.ts'
@@ -87,55 +87,59 @@ describe('pursuit', () => {
     assert.equal(brief(hedgedFetch.found([], 60)), 'give-up')
   })
 
-  test('any sequence of events has at most three requests, one per provider and list, and an end', () => {
+  test('any sequence of events has at most three requests, one per provider and list, and an end', async () => {
     const refusal = fc.constantFrom('missing', 'mismatched', 'failed', 'slow')
-    fc.assert(
-      fc.property(fc.array(fc.nat(9), { maxLength: 12 }), fc.infiniteStream(refusal), (ids, fates) => {
-        const hedgedFetch = createProviderFailover(options)
-        const under: string[] = []
-        const liars = new Set<string>()
-        let now = 0
-        let requestedBlocks = 0
-        let lists = 1
-        const queue: FailoverEffect[] = [
-          ...hedgedFetch.found(
-            ids.map(id => provider(`${id}`)),
-            now,
-          ),
-        ]
-        for (let steps = 0; ; steps++) {
-          assert.ok(steps < 500, 'no end')
-          const effect = queue.shift()
-          if (effect?.do === 'give-up') break
-          if (effect?.do === 'find') lists++
-          if (effect?.do === 'find')
-            queue.push(
-              ...hedgedFetch.found(
-                ids.map(id => provider(`${id}`)),
-                now,
-              ),
-            )
-          if (effect?.do === 'ask') {
-            requestedBlocks++
-            assert.ok(!liars.has(effect.provider.id) && !under.includes(effect.provider.id))
-            under.push(effect.provider.id)
-            assert.ok(under.length <= 3)
+    await fc.assert(
+      fc.property(
+        fc.array(fc.nat(9), { maxLength: 12 }),
+        fc.iterator(refusal, { minLength: Infinity }),
+        (ids, fates) => {
+          const hedgedFetch = createProviderFailover(options)
+          const under: string[] = []
+          const liars = new Set<string>()
+          let now = 0
+          let requestedBlocks = 0
+          let lists = 1
+          const queue: FailoverEffect[] = [
+            ...hedgedFetch.found(
+              ids.map(id => provider(`${id}`)),
+              now,
+            ),
+          ]
+          for (let steps = 0; ; steps++) {
+            assert.ok(steps < 500, 'no end')
+            const effect = queue.shift()
+            if (effect?.do === 'give-up') break
+            if (effect?.do === 'find') lists++
+            if (effect?.do === 'find')
+              queue.push(
+                ...hedgedFetch.found(
+                  ids.map(id => provider(`${id}`)),
+                  now,
+                ),
+              )
+            if (effect?.do === 'ask') {
+              requestedBlocks++
+              assert.ok(!liars.has(effect.provider.id) && !under.includes(effect.provider.id))
+              under.push(effect.provider.id)
+              assert.ok(under.length <= 3)
+            }
+            if (effect?.do === 'drop') under.splice(under.indexOf(effect.id), 1)
+            if (effect !== undefined) continue
+            const fate = fates.next().value!
+            if (fate !== 'slow' && under.length > 0) {
+              const id = under.shift()!
+              if (fate === 'mismatched') liars.add(id)
+              queue.push(...hedgedFetch.failed(id, fate, now))
+            } else if (hedgedFetch.wakeAt() < Number.POSITIVE_INFINITY) {
+              now = Math.max(now, hedgedFetch.wakeAt())
+              queue.push(...hedgedFetch.wake(now))
+            }
           }
-          if (effect?.do === 'drop') under.splice(under.indexOf(effect.id), 1)
-          if (effect !== undefined) continue
-          const fate = fates.next().value
-          if (fate !== 'slow' && under.length > 0) {
-            const id = under.shift()!
-            if (fate === 'mismatched') liars.add(id)
-            queue.push(...hedgedFetch.failed(id, fate, now))
-          } else if (hedgedFetch.wakeAt() < Number.POSITIVE_INFINITY) {
-            now = Math.max(now, hedgedFetch.wakeAt())
-            queue.push(...hedgedFetch.wake(now))
-          }
-        }
-        assert.equal(under.length, 0)
-        assert.ok(requestedBlocks <= lists * new Set(ids).size)
-      }),
+          assert.equal(under.length, 0)
+          assert.ok(requestedBlocks <= lists * new Set(ids).size)
+        },
+      ),
       { seed: 1, numRuns: 500 },
     )
   })

@@ -3,7 +3,7 @@ import { mkdtemp, open, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes, equalBytes, utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { writeCar } from '../dag/car.ts'
@@ -81,7 +81,7 @@ test('a damaged file causes a Fault or returns verified blocks', async () => {
   const small = await buildFixture({ 'b.txt': 'b', sub: { 'c.txt': 'c' } })
   const bytes = await collect(writeCar([small.root], small.blocks.values()))
   const damage = fc.record({ at: fc.nat(bytes.length - 1), to: fc.nat(255), cut: fc.nat(bytes.length) })
-  const property = fc.asyncProperty(damage, async ({ at, to, cut }) => {
+  const property = fc.property(damage, async ({ at, to, cut }) => {
     const path = await written('damaged.car', bytes.with(at, to).subarray(0, Math.max(cut, at)))
     try {
       const cars = await openCarFiles([path])

@@ -6,7 +6,7 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import ignorePackage from 'ignore'
+import createIgnoreList from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, tooLarge, unreadable } from '../../base/io/file.ts'
@@ -109,8 +109,7 @@ function createIgnoreCheck(patterns: readonly string[], ignoreText: string): (pa
       path !== packageAssets &&
       names.has(path.slice(path.lastIndexOf('/', path.length - 2) + 1).toLowerCase())
   }
-  const ignore = ignorePackage
-    .default()
+  const ignore = createIgnoreList()
     .add(ignoredByDefault)
     .add(`!/${packageAssets}`)
     .add(patterns)
@@ -121,7 +120,7 @@ function createIgnoreCheck(patterns: readonly string[], ignoreText: string): (pa
 /** Faults: config/unreadable and config/invalid for an ignore file that cannot be read or is not in UTF-8. */
 export function createSelection(folder: string, options: SelectionOptions): Selection {
   const { hidden = false, include = [], ignore: patterns = [], omitted = [] } = options
-  const omissions = ignorePackage.default({ ignorecase: false, allowRelativePaths: true }).add(omitted)
+  const omissions = createIgnoreList({ ignorecase: false, allowRelativePaths: true }).add(omitted)
   const isIgnored = createIgnoreCheck(patterns, readIgnoreFile(folder))
   const isSecret = createSecretCheck()
   const included = new Set(include.map(path => path.replace(/^(\.?\/)+|\/+$/g, '')))

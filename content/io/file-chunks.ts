@@ -46,7 +46,7 @@ export class ChunkReader implements Disposable {
     const target = this.#scratch?.subarray(0, length) ?? Buffer.allocUnsafeSlow(length)
     try {
       const descriptor = this.#descriptorOf(file)
-      for (let filled = 0; filled < length; ) {
+      for (let filled = 0; filled < length;) {
         const bytes = readSync(descriptor, target, filled, length - filled, offset + filled)
         if (bytes === 0) throw fileChanged(file)
         filled += bytes

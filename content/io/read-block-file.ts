@@ -98,7 +98,7 @@ async function readInto(
   if (await readVersion(bytes, path, version)) return version
   // Only Node.js reports why a read fails.
   await using file = await open(path, flags)
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { bytesRead } = await file.read(bytes, at, bytes.length - at, at)
     if (bytesRead === 0) return undefined
     at += bytesRead

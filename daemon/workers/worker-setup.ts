@@ -5,8 +5,7 @@ import type { Settings } from '../../config/all-settings.ts'
 
 /** The threads of a `relay` have only the connections, and pass every request on. */
 export type WorkerRole =
-  | { readonly kind: 'edge' | 'folder' | 'relay' }
-  | { readonly kind: 'proxy'; readonly origin: string }
+  { readonly kind: 'edge' | 'folder' | 'relay' } | { readonly kind: 'proxy'; readonly origin: string }
 
 export interface WorkerData {
   readonly role: WorkerRole

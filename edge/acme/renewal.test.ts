@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { checkDelayMs, parseWindow, renewAt } from './renewal.ts'
 
 const dayMs = 86_400_000
@@ -20,7 +20,7 @@ test('renewal is within the window, or after 67 to 72 % of the validity without 
   for (const [window, chance, days] of rows) assert.equal(renewAt(life, window, chance) / dayMs, days)
 })
 
-test('any answer of an authority gives a renewal time within the validity', () => {
+test('any answer of an authority gives a renewal time within the validity', async () => {
   const texts = fc.oneof(
     fc.string(),
     fc.date({ noInvalidDate: true }).map(String),
@@ -31,7 +31,7 @@ test('any answer of an authority gives a renewal time within the validity', () =
     fc.record({ suggestedWindow: fc.oneof(value, fc.record({ start: value, end: value })) }),
     fc.dictionary(fc.string(), fc.jsonValue()),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(answer, fc.double({ min: 0, max: 0.999, noNaN: true }), (json, chance) => {
       const at = renewAt(life, parseWindow(json), chance)
       assert.ok(at >= dayMs && at <= 86 * dayMs, `${at}`)

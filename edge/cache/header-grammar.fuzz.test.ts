@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { controlOf } from './cdn-cache-control.ts'
 import { parseHttpDate } from './http-date.ts'
 import { variantOf, varyNames } from './match-vary.ts'
@@ -13,14 +13,14 @@ const pieces = (...words: string[]) =>
     .map(all => all.join(''))
 const token = fc.stringMatching(/^[a-z][a-z0-9-]{0,10}$/)
 
-test('directives: any text parses, and well-formed text parses as written', () => {
+test('directives: any text parses, and well-formed text parses as written', async () => {
   const words = pieces('max-age', '=', '3600', '"', '\\', ',', ' ', '\t', 'no-store', ';', 'no-cache="')
-  fc.assert(
+  await fc.assert(
     fc.property(words, text => parseDirectives([text]) instanceof Map),
     { seed: 1 },
   )
   const value = fc.option(fc.string({ unit: 'binary-ascii', maxLength: 8 }), { nil: undefined })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(token, value), wanted => {
       const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`
       const text = Object.entries(wanted).map(([name, one]) =>
@@ -32,7 +32,7 @@ test('directives: any text parses, and well-formed text parses as written', () =
   )
 })
 
-test('dictionaries: any text parses or is rejected, and a serialised dictionary parses to itself', () => {
+test('dictionaries: any text parses or is rejected, and a serialised dictionary parses to itself', async () => {
   const words = pieces(
     'a',
     'b',
@@ -53,7 +53,7 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
     '%"',
     '*',
   )
-  fc.assert(
+  await fc.assert(
     fc.property(words, text => void controlOf([['CDN-Cache-Control', text]])),
     { seed: 1 },
   )
@@ -62,7 +62,7 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
     fc.boolean(),
     fc.stringMatching(/^[\x20-\x7e]{0,10}$/),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(token, bare), wanted => {
       const written = (value: number | boolean | string): string =>
         typeof value === 'string'
@@ -84,9 +84,9 @@ test('dictionaries: any text parses or is rejected, and a serialised dictionary 
   )
 })
 
-test('dates: any text parses or is rejected, and a serialised date parses to itself', () => {
+test('dates: any text parses or is rejected, and a serialised date parses to itself', async () => {
   const words = pieces('Sun', ', ', '06', ' ', 'Nov', '1994', '08:49:37', 'GMT', '-', 'day')
-  fc.assert(
+  await fc.assert(
     fc.property(words, text => {
       const instant = parseHttpDate(text, 0)
       assert.ok(instant === undefined || Number.isSafeInteger(instant))
@@ -94,7 +94,7 @@ test('dates: any text parses or is rejected, and a serialised date parses to its
     { seed: 1 },
   )
   const date = fc.date({ min: new Date(0), max: new Date('9999-12-31T23:59:59Z'), noInvalidDate: true })
-  fc.assert(
+  await fc.assert(
     fc.property(date, instant => {
       assert.equal(parseHttpDate(instant.toUTCString(), 0), Math.floor(instant.getTime() / 1000) * 1000)
     }),
@@ -102,10 +102,10 @@ test('dates: any text parses or is rejected, and a serialised date parses to its
   )
 })
 
-test('a request matches itself, whatever its fields and the spacing of its lists', () => {
+test('a request matches itself, whatever its fields and the spacing of its lists', async () => {
   const names = fc.constantFrom('foo', 'accept-language', 'accept-encoding', 'accept')
   const words = pieces('en', 'de', ',', ' ', ';q=', '0.5', '"', '*', '1')
-  fc.assert(
+  await fc.assert(
     fc.property(names, words, (name, text) => {
       const variant = variantOf([name], [[name, text]])
       assert.equal(variantOf([name], [[name, ` ${text}`]]), variant)

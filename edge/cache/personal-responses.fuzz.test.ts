@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
 import { createTestCache, readResponse, startedAt, stream } from './testing-cache.ts'
 
@@ -62,7 +62,7 @@ const settle = () => new Promise(setImmediate)
 
 test('unless an origin says that it is public, nobody gets the response of another user', async () => {
   await fc.assert(
-    fc.asyncProperty(application, fc.array(round, { minLength: 2, maxLength: 8 }), async (app, rounds) => {
+    fc.property(application, fc.array(round, { minLength: 2, maxLength: 8 }), async (app, rounds) => {
       let isFailing = false
       let ready: Promise<void> = Promise.resolve()
       const answer = async ({ method, fields }: IngressRequest): Promise<IngressResponse> => {

@@ -162,7 +162,7 @@ export class Store {
     const { table } = entries
     table.transact(() => {
       table.add(invalidationsAt(url), 1)
-      for (let next = table.first(url); next !== noRow; ) {
+      for (let next = table.first(url); next !== noRow;) {
         const row = next
         next = table.next(row)
         if (slice === 0 || table.get(row + entry.slice) === slice) entries.invalidate(row)

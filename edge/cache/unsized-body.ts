@@ -64,7 +64,7 @@ export class UnsizedBody {
     this.#isRead = true
     try {
       let start = 0
-      for (let index = 0; index < this.#chunks.length || this.#rest === undefined; ) {
+      for (let index = 0; index < this.#chunks.length || this.#rest === undefined;) {
         const chunk = this.#chunks[index]
         if (chunk === undefined) await new Promise<void>(resolve => (this.#wakeReader = resolve))
         else {
@@ -112,7 +112,7 @@ export class UnsizedBody {
   /** Returns the size of the body, or undefined if it exceeds the memory. */
   async #fill(): Promise<number | undefined> {
     const { arriving, bodyBytesMax } = this.#options
-    for (let sizeBytes = 0; ; ) {
+    for (let sizeBytes = 0; ;) {
       const { done, value } = await this.#source.next()
       if (done) return sizeBytes
       this.#chunks.push(trimmed(value))

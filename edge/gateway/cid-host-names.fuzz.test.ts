@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { canonicalCid } from './cid-host-names.ts'
 
-test('never throws, and each CID has one spelling', () => {
+test('never throws, and each CID has one spelling', async () => {
   const hostile = fc.oneof(
     fc.string(),
     fc
@@ -11,7 +11,7 @@ test('never throws, and each CID has one spelling', () => {
       .map(text => `b${text}`),
     fc.string({ maxLength: 60 }).map(text => `Qm${text}`),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, text => {
       const cid = canonicalCid(text)
       if (cid !== undefined) assert.equal(canonicalCid(cid), cid)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createMeter } from '../../base/meter.ts'
 import { createIngress } from '../ingress.ts'
 import { fieldLines } from '../semantics/message.ts'
@@ -47,7 +47,7 @@ const words = [
 const text = fc.array(fc.oneof(fc.constantFrom(...words), fc.string({ maxLength: 3 })), { maxLength: 20 })
 const joined = text.map(parts => parts.join(''))
 
-test('no query or Accept field throws, and every selected format is complete', () => {
+test('no query or Accept field throws, and every selected format is complete', async () => {
   const property = fc.property(joined, joined, (query, accept) => {
     const wanted = requestedFormat([['Accept', accept]], `?${query}`)
     if (wanted.form !== 'car') return
@@ -56,7 +56,7 @@ test('no query or Accept field throws, and every selected format is complete', (
     if (bytes !== undefined)
       assert.ok(scope === 'entity' && Number.isSafeInteger(bytes.first + (bytes.last ?? 0)))
   })
-  fc.assert(property, { numRuns: 1000, seed: 1 })
+  await fc.assert(property, { numRuns: 1000, seed: 1 })
 })
 
 test('no URL redirects to another host, and no response is an internal error', async () => {
@@ -70,7 +70,7 @@ test('no URL redirects to another host, and no response is an internal error', a
     gateway,
     meter: createMeter(),
   })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     joined,
     fc.constantFrom('/ipfs/', '/ipfs/bafkqaaa/', '/ipfs/?uri='),
     async (rest, start) => {

@@ -56,7 +56,7 @@ export function parseResponseHead(text: string): ResponseHead {
   let codings: string | undefined
   let options = ''
   let keepAlive: string | undefined
-  for (let end = endOfLine(text, 0); end < text.length; ) {
+  for (let end = endOfLine(text, 0); end < text.length;) {
     const start = end + 2
     const colon = text.indexOf(':', start)
     end = endOfLine(text, start)

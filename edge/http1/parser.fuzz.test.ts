@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Http1Parser, type ParserEvent } from './parser.ts'
 
 const options = { headBytesMax: 2000, fieldsMax: 20 }
@@ -56,11 +56,11 @@ const words = fc.constantFrom(
   '\xff',
 )
 
-test('fuzz: the events do not depend on how the bytes are split', () => {
+test('fuzz: the events do not depend on how the bytes are split', async () => {
   const text = fc.array(fc.oneof({ weight: 9, arbitrary: words }, fc.string({ maxLength: 20 })), {
     maxLength: 25,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.array(fc.nat(500), { maxLength: 8 }), (parts, cuts) => {
       const input = Buffer.from(parts.join(''), 'latin1')
       const [whole, pieces] = [eventsOf(input, []), eventsOf(input, cuts)]
@@ -80,8 +80,8 @@ test('a head with too many fields is refused before it ends', () => {
   assert.deepEqual([eventsWith(options.fieldsMax), eventsWith(options.fieldsMax + 1)], [[], ['refused 431']])
 })
 
-test('fuzz: the parser keeps a limited number of bytes', () => {
-  fc.assert(
+test('fuzz: the parser keeps a limited number of bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 5000 }), bytes => {
       const reader = new Http1Parser(options)
       reader.receive(Buffer.from(bytes))

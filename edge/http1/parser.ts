@@ -39,15 +39,7 @@ const tooLong = 'The request line or the header fields are too long.'
 const endWithoutTrailers: ParserEvent = { kind: 'ended', trailers: [] }
 
 type State =
-  | 'head'
-  | 'cookie'
-  | 'length'
-  | 'chunk size'
-  | 'chunk'
-  | 'chunk end'
-  | 'trailers'
-  | 'waiting'
-  | 'failed'
+  'head' | 'cookie' | 'length' | 'chunk size' | 'chunk' | 'chunk end' | 'trailers' | 'waiting' | 'failed'
 
 export class Http1Parser {
   /** Whether the chunks of a response have departed from the syntax. */

@@ -3,7 +3,7 @@ import { request } from 'node:http'
 import type { Socket } from 'node:net'
 import { duplexPair } from 'node:stream'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { InvalidResponse } from './parse-response-head.ts'
 import { ResponseParser } from './response-parser.ts'
 import { ambiguousResponses, sloppyResponses } from './testing-responses.ts'
@@ -137,7 +137,7 @@ const seed = 52
 
 test('fuzz: a valid response is read as node:http reads it', async () => {
   await fc.assert(
-    fc.asyncProperty(valid, cuts, async ({ method, text }, at) => {
+    fc.property(valid, cuts, async ({ method, text }, at) => {
       const ours = parse(method, text, at)
       assert.equal(ours?.rest, '')
       assert.ok(!ours.isSloppy)
@@ -150,7 +150,7 @@ test('fuzz: a valid response is read as node:http reads it', async () => {
 test('fuzz: a damaged response is refused, ends its connection, or ends where it ends for node:http', async () => {
   const counts = { refused: 0, compared: 0 }
   await fc.assert(
-    fc.asyncProperty(damaged, cuts, async ({ method, text }, at) => {
+    fc.property(damaged, cuts, async ({ method, text }, at) => {
       const ours = parse(method, text, at)
       if (ours === undefined) counts.refused++
       if (ours === undefined || ours.read.status === 101) return
@@ -167,8 +167,8 @@ test('fuzz: a damaged response is refused, ends its connection, or ends where it
   assert.ok(counts.refused > 300 && counts.compared > 300, JSON.stringify(counts))
 })
 
-test('fuzz: the result does not depend on how the bytes are split', () => {
-  fc.assert(
+test('fuzz: the result does not depend on how the bytes are split', async () => {
+  await fc.assert(
     fc.property(fc.oneof(valid, damaged), ({ method, text }) => {
       const whole = parse(method, text)
       assert.deepEqual(parse(method, text, [...Array(text.length).keys()]), whole)
@@ -177,8 +177,8 @@ test('fuzz: the result does not depend on how the bytes are split', () => {
   )
 })
 
-test('fuzz: a connection is not used again after further bytes, or after too few', () => {
-  fc.assert(
+test('fuzz: a connection is not used again after further bytes, or after too few', async () => {
+  await fc.assert(
     fc.property(valid, content, cuts, fc.nat(999), ({ method, text }, more, at, kept) => {
       assert.equal(parse(method, text + more, at)?.isClean, false)
       assert.ok(!parse(method, text.slice(0, kept % text.length), at)?.isClean)

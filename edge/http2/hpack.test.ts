@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Field } from '../semantics/message.ts'
 import { CompressionError, Decoder, Encoder } from './hpack.ts'
 
@@ -58,8 +58,8 @@ describe('invalid HPACK', () => {
     test(title, () => assert.throws(() => new Decoder(bounds).decode(hex(block)), CompressionError))
   }
 
-  test('fuzz: invalid blocks throw only CompressionError, and the limits hold', () => {
-    fc.assert(
+  test('fuzz: invalid blocks throw only CompressionError, and the limits hold', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.uint8Array({ maxLength: 200 }).map(bytes => Buffer.from(bytes)),
@@ -96,7 +96,7 @@ test('a list that is too long is truncated, and the table stays correct', () => 
   })
 })
 
-test('the decoder reads what the encoder writes, with any table size', () => {
+test('the decoder reads what the encoder writes, with any table size', async () => {
   const name = fc.constantFrom('a', 'server', 'x-inxt-edge', 'etag', 'content-type', ':status')
   const value = fc.oneof(
     fc.constantFrom('200', 'text/html', ''),
@@ -106,7 +106,7 @@ test('the decoder reads what the encoder writes, with any table size', () => {
     size: fc.option(fc.constantFrom(0, 50, 200, 4096, 1e6)),
     fields: fc.array(fc.tuple(name, value), { maxLength: 12 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block, { maxLength: 30 }), blocks => {
       const encoder = new Encoder()
       const decoder = new Decoder(bounds)
@@ -143,13 +143,13 @@ function third(): Field[] {
   ]
 }
 
-test('a field object that responses share is sent again after it has left the table', () => {
+test('a field object that responses share is sent again after it has left the table', async () => {
   const shared: Field[] = [
     ['via', '1.1 edge'],
     ['x-edge', 'a'],
   ]
   const step = fc.record({ fillers: fc.nat(6), tableBytes: fc.option(fc.nat(4096), { freq: 2 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), steps => {
       const [encoder, decoder] = [new Encoder(), new Decoder(bounds)]
       for (const [i, { fillers, tableBytes }] of steps.entries()) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { frame, frameTypes, headBytes, preface, settingsFrame } from './frames.ts'
 import { Session } from './session.ts'
 
@@ -30,8 +30,8 @@ const frames = fc.array(
   { maxLength: 40 },
 )
 
-test('fuzz: any frames in any chunks, with responses between them, give valid frames and no exception', () => {
-  fc.assert(
+test('fuzz: any frames in any chunks, with responses between them, give valid frames and no exception', async () => {
+  await fc.assert(
     fc.property(frames, fc.nat(60), (list, cut) => {
       const session = new Session(options, 0)
       const input = Buffer.concat([
@@ -61,8 +61,8 @@ test('fuzz: any frames in any chunks, with responses between them, give valid fr
   )
 })
 
-test('fuzz: bytes that are no frames give no exception', () => {
-  fc.assert(
+test('fuzz: bytes that are no frames give no exception', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       const session = new Session(options, 0)
       session.receive(Buffer.concat([preface, settingsFrame({}), Buffer.from(bytes)]), 0)

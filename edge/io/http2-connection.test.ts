@@ -157,7 +157,7 @@ describe('HTTP/2 connections', () => {
     const socket = await greet(port, 65_535)
     socket.write(frame(frameTypes.settings, 1, 0, Buffer.alloc(0)))
     const parts: Buffer[] = []
-    socket.on('data', part => parts.push(part))
+    socket.on('data', (part: Buffer) => parts.push(part))
     await new Promise<void>(resolve => socket.once('close', () => resolve()))
     assert.ok(Buffer.concat(parts).includes(frame(frameTypes.goaway, 0, 0, integers(0x7fff_ffff, 0))))
     assert.ok((counts()['http.idle'] ?? 0) >= 1)

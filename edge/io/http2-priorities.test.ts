@@ -106,7 +106,7 @@ function visit({
   async function read(bytesMax = Number.POSITIVE_INFINITY) {
     const order: string[] = []
     const bytesOf: Record<string, number> = {}
-    for (let total = 0; total < bytesMax; ) {
+    for (let total = 0; total < bytesMax;) {
       for (let turn = 0; turn < 3; turn++) await setImmediate()
       if (writes.length === 0) break
       const [bytes, done] = writes.shift()!

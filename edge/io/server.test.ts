@@ -165,10 +165,10 @@ describe('uploads', () => {
     assert.match(refusal, /^HTTP\/1\.1 413 /)
     const socket = dial(port)
     socket.write(send(2))
-    const [first] = (await new Promise(resolve => socket.once('data', (...all) => resolve(all)))) as [Buffer]
+    const [first] = await once(socket, 'data')
     assert.match(first.toString(), /^HTTP\/1\.1 100 Continue/)
     socket.write('{}')
-    const [second] = (await new Promise(resolve => socket.once('data', (...all) => resolve(all)))) as [Buffer]
+    const [second] = await once(socket, 'data')
     assert.match(second.toString(), /^HTTP\/1\.1 200 OK/)
   })
 })

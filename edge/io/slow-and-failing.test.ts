@@ -94,7 +94,7 @@ describe('slow clients and failing content', () => {
     const socket = dial(port)
     socket.write(get('/half'))
     const parts: Buffer[] = []
-    socket.on('data', part => {
+    socket.on('data', (part: Buffer) => {
       parts.push(part)
       seen.resolve()
     })

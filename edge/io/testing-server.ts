@@ -101,7 +101,7 @@ export async function raw(port: number, text: string): Promise<string> {
   const socket = dial(port)
   socket.write(text)
   const parts: Buffer[] = []
-  socket.on('data', part => parts.push(part))
+  socket.on('data', (part: Buffer) => parts.push(part))
   await new Promise<void>(resolve => socket.once('close', () => resolve()))
   return Buffer.concat(parts).toString('latin1')
 }

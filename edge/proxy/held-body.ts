@@ -20,7 +20,7 @@ export class HeldBody implements AsyncIterable<Uint8Array> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       if (bytes > heldBytesMax) await this.#decided.promise
       if (this.#isOver) throw new Error('the shield no longer needs the body')
       if (bytes > heldBytesMax) this.#reads = undefined

@@ -22,10 +22,10 @@ function longestWait(traffic: Traffic, pageMs: number, pages = 30, allowances = 
   const visit = async (): Promise<number> => {
     let longestMs = 0
     const { origin } = traffic
-    for (const last = origin.pages + 106 * allowances; origin.pages < last; ) await traffic.pass(pageMs)
+    for (const last = origin.pages + 106 * allowances; origin.pages < last;) await traffic.pass(pageMs)
     await traffic.pass(8 * pageMs)
     origin.loadMax = origin.pages = 0
-    for (const endsAt = traffic.now() + pages * pageMs; traffic.now() < endsAt; ) {
+    for (const endsAt = traffic.now() + pages * pageMs; traffic.now() < endsAt;) {
       longestMs = Math.max(longestMs, await traffic.visit({ client: visitor, path: '/mine' }))
       await traffic.pass(3 * pageMs * traffic.random())
     }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createSpoolFile } from '../io/body-files.ts'
 import { Canceller } from '../semantics/cancellation.ts'
 import { blockBytes, Spool, type SpoolFile } from './spool.ts'
@@ -29,9 +29,9 @@ const cases = fc.record({
   end: fc.constantFrom('whole', 'whole', 'broken', 'cancelled'),
 })
 
-test('fuzz: a spool returns its source or fails, within its limits, and releases everything', () =>
-  fc.assert(
-    fc.asyncProperty(cases, async ({ sizes, tiny, blocks, diskBlocks, files, goodWrites, waits, end }) => {
+test('fuzz: a spool returns its source or fails, within its limits, and releases everything', async () =>
+  await fc.assert(
+    fc.property(cases, async ({ sizes, tiny, blocks, diskBlocks, files, goodWrites, waits, end }) => {
       const [large, diskBytes, canceller] = [limit(files), limit(diskBlocks * blockBytes), new Canceller()]
       let [sentBytes, readBytes, openFiles] = [0, 0, 0]
       async function* source(): AsyncGenerator<Uint8Array> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { type Authority, formatAuthority, parseAuthority } from './host-and-port.ts'
 
@@ -10,7 +10,7 @@ const hostile = fc.oneof(
   fc.webAuthority({ withPort: true }),
 )
 
-test('only Faults are thrown, and parsing is idempotent', () => {
+test('only Faults are thrown, and parsing is idempotent', async () => {
   const read = (text: string): Authority | undefined => {
     try {
       return parseAuthority(text)
@@ -19,7 +19,7 @@ test('only Faults are thrown, and parsing is idempotent', () => {
       return undefined
     }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, text => {
       const authority = read(text)
       if (authority === undefined) return

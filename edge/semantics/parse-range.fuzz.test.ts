@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatRange, parseRange } from './parse-range.ts'
 
 const spec = fc.oneof(
@@ -10,9 +10,9 @@ const spec = fc.oneof(
   fc.string({ maxLength: 5, unit: fc.constantFrom('0', '9', '-', ',', ' ', 'e', '+') }),
 )
 
-test('any ranges lie inside the file, do not overlap, and survive a round trip', () => {
+test('any ranges lie inside the file, do not overlap, and survive a round trip', async () => {
   const field = fc.array(spec, { maxLength: 20 }).map(specs => `bytes=${specs.join(',')}`)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(field, fc.string()), fc.nat(100), (value, sizeBytes) => {
       const ranges = parseRange(value, sizeBytes)
       if (typeof ranges === 'string') return

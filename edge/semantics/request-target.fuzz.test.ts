@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { formatPath, parseFileTarget, type Target } from './request-target.ts'
 
@@ -13,13 +13,13 @@ function read(text: string): Target | undefined {
   }
 }
 
-test('only Faults are thrown, and no segment is a dot segment or contains a slash or NUL', () => {
+test('only Faults are thrown, and no segment is a dot segment or contains a slash or NUL', async () => {
   const hostile = fc.oneof(
     fc.string().map(text => `/${text}`),
     fc.string({ unit: fc.constantFrom('/', '.', '%', '2', 'e', 'f', '0', 'c', '\\', '?'), maxLength: 30 }),
     fc.webUrl({ withQueryParameters: true }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, text => {
       for (const segment of read(text)?.segments ?? []) {
         assert.ok(segment !== '..' && segment !== '.' && !/[/\0]/.test(segment), segment)
@@ -29,11 +29,11 @@ test('only Faults are thrown, and no segment is a dot segment or contains a slas
   )
 })
 
-test('formatting and parsing returns the same segments', () => {
+test('formatting and parsing returns the same segments', async () => {
   const segment = fc
     .string({ unit: 'grapheme', minLength: 1, maxLength: 12 })
     .filter(text => !/^\.\.?$|[/\0]/.test(text))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(segment, { maxLength: 6 }), fc.boolean(), (segments, slash) => {
       const directory = slash || segments.length === 0
       const target = read(formatPath(segments, directory))

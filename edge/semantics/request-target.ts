@@ -102,7 +102,7 @@ function parsePath(form: Target['form'], authority: Authority | undefined, text:
   const segments: string[] = []
   let unfit: string | undefined
   // This takes a third of the time of `split`.
-  for (let start = 1; start < end; ) {
+  for (let start = 1; start < end;) {
     const slash = text.indexOf('/', start)
     const next = slash === -1 || slash > end ? end : slash
     let segment = text.slice(start, next)

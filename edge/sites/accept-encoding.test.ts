@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { acceptedCodings, isCompressible } from './accept-encoding.ts'
 
 const rows: [accept: string | undefined, expected: string][] = [
@@ -32,9 +32,9 @@ test('accepted codings, best first', () => {
   for (const [accept, expected] of rows) assert.equal(acceptedCodings(accept).join(' '), expected, accept)
 })
 
-test('never throws', () => {
+test('never throws', async () => {
   const unit = fc.constantFrom(...'gzipbr*;q=01., \t')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit, maxLength: 60 })), accept => {
       const codings = acceptedCodings(accept)
       assert.equal(new Set(codings).size, codings.length)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { utf8 } from '../../base/bytes.ts'
 import { RulePaths } from '../rules/rule-paths.ts'
 import { findingText, mistakesIn, seriousMistakes } from './file-mistakes.ts'
@@ -118,8 +118,8 @@ const isSilent = (
   { errors, notes }: { errors: readonly unknown[]; notes: readonly unknown[] },
 ) => errors.length + notes.length + mistakesIn(file, text).length === 0
 
-test('after any slip, a block of _headers works or is named', () => {
-  holds(([a, b, c, d]) => {
+test('after any slip, a block of _headers works or is named', async () => {
+  await holds(([a, b, c, d]) => {
     const text = `${a}/staff/*${b}\n  ${c}X-Frame-Options: DENY${d}`
     const parsed = parseHeaders(text)
     if (isSilent('_headers', text, parsed) && !/^\s*#/.test(text))
@@ -127,8 +127,8 @@ test('after any slip, a block of _headers works or is named', () => {
   })
 })
 
-test('after any slip, a rule of _redirects works or is named', () => {
-  holds(([a, b, c, d]) => {
+test('after any slip, a rule of _redirects works or is named', async () => {
+  await holds(([a, b, c, d]) => {
     const text = `${a}/old${b} /new${c} 302${d}`
     const parsed = parseRedirects(text)
     if (!isSilent('_redirects', text, parsed) || text.includes('# why')) return
@@ -137,8 +137,8 @@ test('after any slip, a rule of _redirects works or is named', () => {
   })
 })
 
-test('after any slip, an access rule protects its folder or is named', () => {
-  holds(([a, b]) => {
+test('after any slip, an access rule protects its folder or is named', async () => {
+  await holds(([a, b]) => {
     const path = `${a}/staff/*${b}`
     if (isSilent('_proxy.json', access({ path }), parseProxyFile(access({ path }))))
       assert.ok(new RulePaths([path]).coversAny([['staff', 'a']]))

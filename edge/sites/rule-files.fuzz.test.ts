@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { parseTarget, type Target, targetLengthMax } from '../semantics/request-target.ts'
 import { parseHeaders } from './headers.ts'
@@ -47,9 +47,9 @@ const target = fc
   )
   .chain(text => fc.constantFrom(text, `${text}?id=`, `${text}?id=..&id=x`, `${text}?id=/evil.example`))
 
-test('no rule leads to another host unless it names it, and none throws', () => {
+test('no rule leads to another host unless it names it, and none throws', async () => {
   let redirected = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { minLength: 4, maxLength: 8 }), target, (lines, address) => {
       const { redirects } = parseRedirects(lines.join('\n'))
       const requests = readable(address)
@@ -70,7 +70,7 @@ test('no rule leads to another host unless it names it, and none throws', () => 
   assert.ok(redirected > 500, `only ${redirected} were redirected`)
 })
 
-test('every field set by a site is valid', () => {
+test('every field set by a site is valid', async () => {
   const field = fc.constantFrom(
     '  X-A: b',
     '  X-A: \\"c',
@@ -90,7 +90,7 @@ test('every field set by a site is valid', () => {
     })
     .map(parts => parts.join('\n'))
   let errors = 0
-  fc.assert(
+  await fc.assert(
     fc.property(text, target, (text, address) => {
       const changes = parseHeaders(text).headers.find({ segments: readable(address)?.segments ?? [] })
       for (const [name, value] of changes?.set ?? []) {
@@ -104,14 +104,14 @@ test('every field set by a site is valid', () => {
   assert.ok(errors > 500, `only ${errors} were said`)
 })
 
-test('a pattern matches like the equivalent regular expression', () => {
+test('a pattern matches like the equivalent regular expression', async () => {
   const segment = fc.constantFrom('a', 'b', 'ab', 'ba', '*', 'a*', '*b', 'a*b', ':x', ':y')
   const patterns = fc.uniqueArray(segment, {
     maxLength: 4,
     selector: part => (part.includes('*') ? '*' : part),
   })
   const paths = fc.array(fc.constantFrom('a', 'b', 'ab', 'aab', 'ba'), { maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(patterns, paths, (parts, segments) => {
       const pattern = parsePattern(`/${parts.join('/')}`)
       assert.ok(typeof pattern !== 'string')

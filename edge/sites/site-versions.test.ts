@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { utf8 } from '../../base/bytes.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Content } from '../dependencies.ts'
@@ -98,7 +98,7 @@ test('rules that depend on query, host or scheme apply to their requests only', 
 
 test('a response does not depend on earlier requests', async () => {
   const ingress = createTestIngress()
-  const property = fc.asyncProperty(anyRequests, async all => {
+  const property = fc.property(anyRequests, async all => {
     for (const one of all) assert.deepEqual(await sent(ingress(one)), await sent(createTestIngress()(one)))
   })
   await fc.assert(property, { numRuns: 15, seed: 1 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Hello, readHello } from './client-hello.ts'
 
 const vector = (lengthBytes: number, ...parts: Uint8Array[]): Buffer => {
@@ -48,8 +48,8 @@ describe('what a client says first', () => {
   ]
   for (const [title, bytes, wanted] of rows) test(title, () => assert.deepEqual(readHello(bytes), wanted))
 
-  test('fuzz: any input has a result, and an incomplete one needs more', () => {
-    fc.assert(
+  test('fuzz: any input has a result, and an incomplete one needs more', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), fc.nat(200), fc.nat(255), (bytes, at, byte) => {
         readHello(Buffer.from(bytes))
         readHello(records(Buffer.from(bytes)))

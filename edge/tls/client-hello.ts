@@ -34,7 +34,7 @@ export function readHello(bytes: Buffer): Hello {
 function handshakeBytes(bytes: Buffer): Buffer | 'more' | 'other' {
   const parts: Buffer[] = []
   let receivedBytes = 0
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (bytes[at] !== handshakeRecord || (bytes[at + 1] ?? 3) !== 3) return 'other'
     if (bytes.length - at < 5) return 'more'
     const length = bytes.readUInt16BE(at + 3)

@@ -1,6 +1,6 @@
 // Random requests for the sites of the transcripts, to compare two handlers.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { collect } from '../semantics/body.ts'
 import type { Answer, Field } from '../semantics/message.ts'
 import { request } from './testing-sites.ts'

@@ -91,7 +91,7 @@ export class HttpRows {
           })
           const edge = contender(200_000)
           // The rounds begin with a full rate limiter.
-          for (let answers = 0; answers < 200_000; ) answers += await edge.drive(2)
+          for (let answers = 0; answers < 200_000;) answers += await edge.drive(2)
           return { edge, peer: contender(100) }
         },
       },
@@ -306,7 +306,7 @@ export class HttpRows {
   #repeated(send: () => Promise<number>): Drive {
     return async seconds => {
       let answers = 0
-      for (const endsAt = performance.now() + 1000 * seconds; performance.now() < endsAt; )
+      for (const endsAt = performance.now() + 1000 * seconds; performance.now() < endsAt;)
         answers += await send()
       return answers
     }

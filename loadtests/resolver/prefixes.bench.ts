@@ -29,7 +29,7 @@ function bytesInUse(): number {
 
 const before = bytesInUse()
 const map = new PrefixMap<number>()
-for (let count = 0; count < prefixes; ) {
+for (let count = 0; count < prefixes;) {
   const prefix = networkOf(randomAddress(), 24 - integerBelow(random, 3))
   if (map.find(prefix.octets).scopeBits >= prefix.bits) continue
   map.set(prefix, count++)

@@ -74,7 +74,7 @@ function request(url: string, agent: Agent, timeoutMs = 60_000): Promise<void> {
 /** Times of requests one after the other, in ms. */
 async function visit(url: string, agent: Agent): Promise<number[]> {
   const times: number[] = []
-  for (const endsAt = performance.now() + turnMs; performance.now() < endsAt; ) {
+  for (const endsAt = performance.now() + turnMs; performance.now() < endsAt;) {
     const startedAt = performance.now()
     await request(url, agent)
     times.push(performance.now() - startedAt)

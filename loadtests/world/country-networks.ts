@@ -18,7 +18,7 @@ export const dotted = (address: number): string =>
 export async function readCountryNetworks(path: string): Promise<CountryNetwork[]> {
   const file = await readCountryFile(path)
   const networks: CountryNetwork[] = []
-  for (let first = 0; first < multicastStart; ) {
+  for (let first = 0; first < multicastStart;) {
     const address = dotted(first)
     const [, prefixBits] = file.reader.getWithPrefixLength(address)
     const country = countryIn(file, address)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { firstLinesOf, includesAny, linesOf } from './list-lines.ts'
 
-test('a text has the same lines wherever its pieces end', () => {
+test('a text has the same lines wherever its pieces end', async () => {
   const piece = fc.string({ unit: fc.constantFrom(...'ab\r\n'), minLength: 1, maxLength: 5 })
   const property = fc.property(fc.array(piece), pieces => {
     const text = pieces.join('')
@@ -13,7 +13,7 @@ test('a text has the same lines wherever its pieces end', () => {
     for (const [i, first] of firstLinesOf(pieces).entries())
       assert.deepEqual([...linesOf(pieces.slice(i))].slice(1), lines.slice(first))
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })
 
 test('a line without end takes little memory', () => {

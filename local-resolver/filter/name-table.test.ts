@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { childOf, isWithin, type Name, parseName, rootName } from '../../resolver/wire/name.ts'
 import { type NameRule, NameTable } from './name-table.ts'
 
@@ -10,7 +10,7 @@ const nameFrom = (characters: string) =>
     .map(labels => labels.reduce<Name>((name, label) => childOf(label, name), rootName))
 const isExact = ({ kind }: NameRule): boolean => ['blocked', 'allowed', 'blockedAlways'].includes(kind)
 
-test('a table finds what a search of all rules finds, the most specific rule first', () => {
+test('a table finds what a search of all rules finds, the most specific rule first', async () => {
   const rule = fc.record({
     kind: fc.constantFrom(
       'blocked',
@@ -45,7 +45,7 @@ test('a table finds what a search of all rules finds, the most specific rule fir
       }
     },
   )
-  fc.assert(property, { seed: 1, numRuns: 60 })
+  await fc.assert(property, { seed: 1, numRuns: 60 })
 })
 
 test('the longest name fits, and a repeated rule takes no more space', () => {

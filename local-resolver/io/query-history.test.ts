@@ -30,7 +30,7 @@ async function folderOf(t: TestContext) {
 
 async function allIds(history: QueryHistory): Promise<number[]> {
   const ids: number[] = []
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const page = await history.queries()!.search(everything, ids.at(-1))
     ids.push(...page.queries.map(({ id }) => id))
     hasMore = page.hasMore

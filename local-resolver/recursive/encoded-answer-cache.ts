@@ -148,7 +148,7 @@ function copyQuestion(bytes: Uint8Array, packet: Uint8Array): void {
   bytes[1] = packet[1]!
   bytes[2]! |= packet[2]! & (flagBits.RD >>> 8)
   bytes[3]! |= packet[3]! & flagBits.CD
-  for (let at = headerBytes; packet[at] !== 0; ) {
+  for (let at = headerBytes; packet[at] !== 0;) {
     const end = at + 1 + packet[at]!
     for (; at < end; at++) bytes[at] = packet[at]!
   }

@@ -21,7 +21,7 @@ export function followAliases(
 ): Local {
   const follow = async (name: Name, type: number, client: string, first: Resolution): Promise<Resolution> => {
     const steps = [first]
-    for (let target = aliasIn(first, type); target !== undefined; ) {
+    for (let target = aliasIn(first, type); target !== undefined;) {
       if (steps.length > aliasesMax) {
         const reason = {
           code: reasons.invalidData,

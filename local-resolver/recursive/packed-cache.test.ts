@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PackedCache } from './packed-cache.ts'
 
 const megabyte = 2 ** 20
@@ -8,9 +8,9 @@ const create = (bytesMax: number): PackedCache => new PackedCache(bytesMax, [1, 
 const octets = (number: number, bytes: number): Buffer => Buffer.alloc(bytes, `${number} `)
 
 describe('packed cache', () => {
-  test('finds, replaces, deletes and lists like a map', () => {
+  test('finds, replaces, deletes and lists like a map', async () => {
     const operation = fc.tuple(fc.constantFrom('set', 'set', 'delete', 'get'), fc.nat(400), fc.nat(3000))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { minLength: 100, maxLength: 3000 }), operations => {
         const cache = create(64 * megabyte)
         const model = new Map<string, Buffer>()

@@ -29,8 +29,7 @@ export interface ForwarderServer {
 }
 
 export type ForwarderTarget =
-  | ForwarderServer
-  | { readonly kind: 'file'; readonly label: string; readonly file: string }
+  ForwarderServer | { readonly kind: 'file'; readonly label: string; readonly file: string }
 
 const kinds: Readonly<Record<string, ForwarderServer['kind']>> = {
   udp: 'udp',

@@ -74,7 +74,7 @@ export function readAnswers(
   const soaZone = soa && foldCase(soa.name)
   const isOwn = (at: Name): boolean => soaZone !== undefined && isWithin(at, soaZone)
   const proofs = authorities.filter(set => proofTypes.has(set.type)).slice(0, proofsMax)
-  for (let at = name; steps.size < stepsMax && !steps.has(at); ) {
+  for (let at = name; steps.size < stepsMax && !steps.has(at);) {
     const found = positive(answers, at, type, isForwarded ? at : zone, proofs)
     if (found === undefined) {
       // An alias may lead to a zone below, whose names the server of the zone above may wrongly deny.
@@ -136,7 +136,7 @@ function positive(
   const answer = (kind: ZoneAnswer['kind'], sets: readonly Rrset[]): ZoneAnswer => {
     return { kind, sets, authorities: sets.some(isExpanded) ? proofs : [], zone }
   }
-  for (let above = name; above !== '' && (found.length === 0 || answers.size > 1); ) {
+  for (let above = name; above !== '' && (found.length === 0 || answers.size > 1);) {
     above = parentOf(above)
     const dname = answers.get(above)?.find(set => set.type === types.DNAME)
     const alias = dname && computedAlias(name, above, dname)

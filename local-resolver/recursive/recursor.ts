@@ -179,7 +179,7 @@ export class Recursor {
   async #followAliases(first: Name, type: number, wanted: ResolveOptions): Promise<Resolution> {
     const steps: Step[] = []
     const seen = new Set<Name>()
-    for (let name = foldCase(first); ; ) {
+    for (let name = foldCase(first); ;) {
       if (seen.has(name) || seen.size > aliasesMax) {
         const what = seen.has(name) ? 'its aliases form a loop' : `more than ${aliasesMax} aliases`
         return failed({ code: reasons.invalidData, text: `${nameText(first)}: ${what}` })
@@ -279,7 +279,7 @@ export class Recursor {
     if (verdict.security === 'bogus' && this.#options.mayFilter?.(found.source))
       verdict = filteredVerdict(found, type, verdict) ?? verdict
     // One server of a zone may be out of date, or its answer may be forged.
-    for (const avoided = [found.source]; verdict.security === 'bogus' && avoided.length < sourcesMax; ) {
+    for (const avoided = [found.source]; verdict.security === 'bogus' && avoided.length < sourcesMax;) {
       const other = await this.#ask(name, type, avoided, signal)
       if (typeof other === 'string') break
       found = other

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import {
   type Coordinate,
@@ -35,8 +35,8 @@ const coordinate: fc.Arbitrary<Coordinate> = fc.record(
   plain,
 )
 
-test('decoding an encoded coordinate returns it unchanged', () => {
-  fc.assert(
+test('decoding an encoded coordinate returns it unchanged', async () => {
+  await fc.assert(
     fc.property(coordinate, value => {
       const bytes = encodeCoordinate(value)
       assert.equal(bytes.length, coordinateBytes)
@@ -46,7 +46,7 @@ test('decoding an encoded coordinate returns it unchanged', () => {
   )
 })
 
-test('accepted bytes are the only encoding of their coordinate, and other bytes throw a Fault', () => {
+test('accepted bytes are the only encoding of their coordinate, and other bytes throw a Fault', async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 2 * coordinateBytes }),
     fc.uint8Array({ minLength: coordinateBytes, maxLength: coordinateBytes }).map(some => some.fill(1, 0, 1)),
@@ -56,7 +56,7 @@ test('accepted bytes are the only encoding of their coordinate, and other bytes 
       return mutated
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, some => {
       try {
         assert.deepEqual(encodeCoordinate(decodeCoordinate(some)), some)

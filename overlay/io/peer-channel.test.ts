@@ -92,7 +92,8 @@ test('nothing is readable on the way, and a small request takes one packet in ea
   const seen: Buffer[] = []
   const relay = createServer(socket => {
     const onward = connect(b.host.address)
-    for (const side of [socket, onward]) side.on('data', part => seen.push(part)).on('error', () => {})
+    for (const side of [socket, onward])
+      side.on('data', (part: Buffer) => seen.push(part)).on('error', () => {})
     socket.pipe(onward).pipe(socket)
   }).listen(0, b.host.address.host)
   await once(relay.unref(), 'listening')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { openSealedBox, sealBox } from './sealed-box.ts'
@@ -26,7 +26,7 @@ describe('a sealed box', () => {
     assert.equal(openSealedBox(sealBox(new Uint8Array(0), alice.publicKey, ''), alice.identity, '').length, 0)
   })
 
-  test('cannot be opened by another peer, for another purpose, or after any change', () => {
+  test('cannot be opened by another peer, for another purpose, or after any change', async () => {
     const refused: [what: string, act: () => unknown][] = [
       ['another peer', () => openSealedBox(box, eve.identity, 'a.example')],
       ['another purpose', () => openSealedBox(box, alice.identity, 'b.example')],
@@ -36,7 +36,7 @@ describe('a sealed box', () => {
     ]
     for (const [what, act] of refused) assert.throws(act, error => isFault(error, 'bytes/malformed'), what)
     const anyBit = fc.integer({ min: 0, max: 8 * box.length - 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(anyBit, bit => {
         const changed = Uint8Array.from(box)
         changed[bit >> 3]! ^= 1 << (bit & 7)

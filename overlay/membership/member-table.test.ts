@@ -13,7 +13,7 @@ function rosterOf(count: number): MemberTable {
 test('slices cover every member once, in order', () => {
   const table = rosterOf(25)
   const seen: string[] = []
-  for (let after = '', more = true; more; ) {
+  for (let after = '', more = true; more;) {
     const slice = table.slice(after, 11)
     seen.push(...slice.members.map(member => member.id))
     after = seen.at(-1)!

@@ -46,7 +46,7 @@ export async function searchOffers(read: ReadOffers, search: OfferSearch): Promi
   )
   let requests = 0
   for (const [first, last] of questions)
-    for (let from = first; from !== ''; ) {
+    for (let from = first; from !== '';) {
       if (requests++ === requestsMax) return [...found.values()]
       const records = await read(from, last, offersPerRequest)
       add(records)

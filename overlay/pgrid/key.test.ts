@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { gridKeyOf, gridRangeOf } from './key.ts'
 import { isBits, keyBitsMax, pathBitsMax } from './path.ts'
 
@@ -24,8 +24,8 @@ const isWithin = (text: string, { from, to }: ReturnType<typeof gridRangeOf>): b
 }
 
 describe('grid keys', () => {
-  test('preserve the order of keys, and differ for short keys', () => {
-    fc.assert(
+  test('preserve the order of keys, and differ for short keys', async () => {
+    await fc.assert(
       fc.property(key, key, (a, b) => {
         if (isHashed(a) || isHashed(b)) return
         const [x, y] = [gridKeyOf(a), gridKeyOf(b)]
@@ -36,8 +36,8 @@ describe('grid keys', () => {
     )
   })
 
-  test('belong to exactly one path', () => {
-    fc.assert(
+  test('belong to exactly one path', async () => {
+    await fc.assert(
       fc.property(key, text => {
         const bits = gridKeyOf(text)
         assert.ok(isBits(bits, keyBitsMax) && bits.length >= pathBitsMax)
@@ -46,8 +46,8 @@ describe('grid keys', () => {
     )
   })
 
-  test('of a prefix form exactly its range', () => {
-    fc.assert(
+  test('of a prefix form exactly its range', async () => {
+    await fc.assert(
       fc.property(key, key, fc.nat(14), (a, b, length) => {
         const prefix = a.slice(0, length)
         const range = gridRangeOf(prefix)

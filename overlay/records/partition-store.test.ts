@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { peerIdOf } from '../peer-id.ts'
 import type { SpaceName } from './key-spaces.ts'
 import { PartitionStore } from './partition-store.ts'
@@ -72,10 +72,10 @@ function name(label: string, block: number, by = 1, expiresAt = now + 1000, owne
   return record(`name/inxt/${label}`, by, { expiresAt, text: `${block} ${owner}`.padEnd(200) })
 }
 
-test('range, count and keepOnly agree with a sorted list', () => {
+test('range, count and keepOnly agree with a sorted list', async () => {
   const bits = fc.string({ unit: fc.constantFrom('0', '1'), minLength: 1, maxLength: 9 })
   const prefix = fc.string({ unit: fc.constantFrom('0', '1'), maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uniqueArray(bits, { maxLength: 40 }),
       prefix,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { peerIdOf } from '../peer-id.ts'
 import { decodeRecord, decodeRecords, encodeRecord, type SignedRecord } from './record.ts'
@@ -19,8 +19,8 @@ const record: fc.Arbitrary<SignedRecord> = fc.record({
   signature: fc.uint8Array({ minLength: 64, maxLength: 64 }),
 })
 
-test('decoding an encoded message returns it unchanged', () => {
-  fc.assert(
+test('decoding an encoded message returns it unchanged', async () => {
+  await fc.assert(
     fc.property(record, value => {
       assert.deepEqual(decodeRecord(encodeRecord(value)), { ...value })
     }),
@@ -28,9 +28,9 @@ test('decoding an encoded message returns it unchanged', () => {
   )
 })
 
-test('changed bytes throw a Fault, or are the only encoding of their record', () => {
+test('changed bytes throw a Fault, or are the only encoding of their record', async () => {
   const changes = fc.array(fc.tuple(fc.nat(200), fc.nat(255)), { minLength: 1, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(record, changes, (value, list) => {
       const bytes = Uint8Array.from(encodeRecord(value))
       for (const [at, byte] of list) if (at < bytes.length) bytes[at] = byte
@@ -44,8 +44,8 @@ test('changed bytes throw a Fault, or are the only encoding of their record', ()
   )
 })
 
-test('any bytes throw a Fault or decode to records', () => {
-  fc.assert(
+test('any bytes throw a Fault or decode to records', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), bytes => {
       try {
         decodeRecords(bytes, 8)

@@ -99,7 +99,7 @@ export function encodeRecords(records: readonly SignedRecord[], bytesMax: number
 /** Throws `bytes/malformed`, or `bytes/too-large`, also for more than `countMax` records. */
 export function decodeRecords(bytes: Uint8Array, countMax: number): SignedRecord[] {
   const records: SignedRecord[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 2 + (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0))
     if (at + 2 > bytes.length || end > bytes.length)
       throw new Fault('bytes/malformed', 'the list of records is truncated')

@@ -27,13 +27,7 @@ export type Attribution = {
 }
 
 export type Reason =
-  | RuleViolation
-  | 'expired'
-  | 'forged'
-  | 'too-long'
-  | 'unjudged'
-  | 'unknown-space'
-  | 'unproved'
+  RuleViolation | 'expired' | 'forged' | 'too-long' | 'unjudged' | 'unknown-space' | 'unproved'
 export type ValidationResult =
   | { readonly kind: 'good'; readonly attribution: Attribution }
   | { readonly kind: 'bad'; readonly reason: Reason }

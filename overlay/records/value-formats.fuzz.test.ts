@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { peerIdOf } from '../peer-id.ts'
 import {
@@ -60,15 +60,15 @@ const codecs: [string, fc.Arbitrary<any>, (value: any) => Uint8Array, (bytes: Ui
 ]
 
 for (const [what, values, encode, decode] of codecs) {
-  test(`${what}: decoding an encoded value returns it unchanged`, () => {
-    fc.assert(
+  test(`${what}: decoding an encoded value returns it unchanged`, async () => {
+    await fc.assert(
       fc.property(values, value => assert.deepEqual(decode(encode(value)), value)),
       { numRuns: 200, seed: 1 },
     )
   })
-  test(`${what}: accepted bytes are the only encoding of their value, and other bytes throw a Fault`, () => {
+  test(`${what}: accepted bytes are the only encoding of their value, and other bytes throw a Fault`, async () => {
     const bytes = fc.tuple(fc.constantFrom(0, 1, 1, 1, 2), fc.uint8Array({ maxLength: 90 }))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           bytes,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { readBootstrap, readUpdate } from './decode-messages.ts'
@@ -52,13 +52,13 @@ const pathIn = (value: unknown) => {
   return fc.oneof({ weight: 3, arbitrary: fc.constantFrom(...short) }, fc.constantFrom(...all))
 }
 
-test('a changed update is rejected or has the same meaning', () => {
+test('a changed update is rejected or has the same meaning', async () => {
   const client = () => createLightClient(config, fromHex(root)!, readBootstrap(config, bootstrap))
   const unchanged = client()
   unchanged.apply(readUpdate(config, 'update', update), later)
   assert.equal(unchanged.finalized().executionHash, honest)
   let refused = 0
-  fc.assert(
+  await fc.assert(
     fc.property(pathIn(update), changes, (path, change) => {
       const one = client()
       try {
@@ -74,8 +74,8 @@ test('a changed update is rejected or has the same meaning', () => {
   assert(refused > 25, `${refused}`)
 })
 
-test('a changed bootstrap is rejected or has the same meaning', () => {
-  fc.assert(
+test('a changed bootstrap is rejected or has the same meaning', async () => {
+  await fc.assert(
     fc.property(pathIn(bootstrap), changes, (path, change) => {
       try {
         const json = changed(bootstrap, path, change)
@@ -90,8 +90,8 @@ test('a changed bootstrap is rejected or has the same meaning', () => {
   )
 })
 
-test('any JSON is accepted or causes a Fault', () => {
-  fc.assert(
+test('any JSON is accepted or causes a Fault', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), value => {
       for (const read of [
         () => readUpdate(config, 'update', value),

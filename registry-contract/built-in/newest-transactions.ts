@@ -45,7 +45,7 @@ export async function* newestTransactions(
   const { senders = [], subjects = [], latestOf } = wanted
   const count = Math.min(wanted.count ?? blocksMax, blocksMax)
   const parts = Math.max(1, Math.ceil(Math.max(senders.length, subjects.length) / listMax))
-  for (let before = wanted.before ?? Number.MAX_SAFE_INTEGER; ; ) {
+  for (let before = wanted.before ?? Number.MAX_SAFE_INTEGER; ;) {
     const blocks = new Map<number, PastTransaction[]>()
     for (let part = 0; part < parts; part++) {
       const cut = (list: readonly string[]): string[] => list.slice(part * listMax, (part + 1) * listMax)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Interface } from 'ethers/abi'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyText } from '../../base/text/testing-text.ts'
 import { errorTexts, firstErrorTexts } from './contract-functions.ts'
 import { decodeRevert } from './revert-reason.ts'
@@ -66,14 +66,14 @@ test('in words', () => {
     assert.match(decodeRevert(data).words, words)
 })
 
-test('any data result in a text', () => {
+test('any data result in a text', async () => {
   const selectors = oracle.fragments.flatMap(one =>
     one.type === 'error' ? [oracle.getError(one.format('sighash'))!.selector] : [],
   )
   const data = fc
     .tuple(fc.constantFrom(...selectors, '0x08c379a0'), fc.uint8Array({ maxLength: 200 }))
     .map(([selector, bytes]) => selector + Buffer.from(bytes).toString('hex'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(data, anyText()), one => {
       assert.match(decodeRevert(one).words, /^[\x20-\x7e]+$/)
     }),

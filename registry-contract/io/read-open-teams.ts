@@ -55,7 +55,7 @@ const changesOfTeamMax = 25_000
 export async function readOpenTeams(source: TeamSource, accounts: readonly string[]): Promise<OpenTeams> {
   const teams = new OpenTeams()
   for (const account of new Set(accounts).difference(new Set([allTeams])))
-    for (let read = 0, count = 1; read < count; ) {
+    for (let read = 0, count = 1; read < count;) {
       const next = await readPage(source, account, read, 'latest')
       if (next.count > changesOfTeamMax)
         throw new Fault('bytes/too-large', `The team ${account} has more than ${changesOfTeamMax} changes.`)

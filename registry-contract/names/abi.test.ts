@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Interface, type ParamType } from 'ethers/abi'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { decodeTuple, encodeTuple, encodeWord, formOf, signature, type Value } from './abi.ts'
@@ -26,8 +26,8 @@ test('signatures hash as ethers hashes them', () => {
   }
 })
 
-test('events are encoded as ethers encodes them, and decoded back', () => {
-  fc.assert(
+test('events are encoded as ethers encodes them, and decoded back', async () => {
+  await fc.assert(
     fc.property(registryEvent, event => {
       const ours = encodeEvent(event)
       const fragment = oracle.getEvent(ours.topics[0]!)!

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { Claim } from './domain-claims.ts'
@@ -10,11 +10,12 @@ import { blockHash, contracts, log, registration } from './testing-events.ts'
 
 const frameBytes = 32
 const rowBytes = 192
+const laterBlocks = await fc.sample(fc.array(log), { numRuns: 30, seed: 8 })
 
 function filled(): Registry {
   const registry = createRegistry(contracts)
   const owner = `0x${'0a'.repeat(20)}`
-  const blocks = [registration('first', owner), ...fc.sample(fc.array(log), { numRuns: 30, seed: 8 })]
+  const blocks = [registration('first', owner), ...laterBlocks]
   blocks.forEach((logs, i) => {
     registry.apply({ number: i + 1, hash: blockHash(i + 1, 0), parentHash: blockHash(i, 0), logs })
   })
@@ -65,7 +66,7 @@ function use(bytes: Uint8Array): void {
 }
 
 describe('a damaged checkpoint', () => {
-  test('any changed byte and any truncation is rejected', () => {
+  test('any changed byte and any truncation is rejected', async () => {
     const refused = (bytes: Uint8Array): boolean => {
       try {
         createRegistry(contracts).restore(bytes)
@@ -74,7 +75,7 @@ describe('a damaged checkpoint', () => {
         return isFault(error, 'state/broken')
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const bytes = good.slice()
         bytes[at]! ^= change
@@ -92,15 +93,15 @@ describe('a damaged checkpoint', () => {
     assert.ok(refused(concatBytes([good, new Uint8Array(1)])))
   })
 
-  test('changed data with a valid checksum cause a Fault or can be read', () => {
+  test('changed data with a valid checksum cause a Fault or can be read', async () => {
     const keys = Object.keys(json)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...keys), fc.jsonValue(), (key, value) => {
         use(withJson(plain => ({ ...plain, [key]: value })))
       }),
       { numRuns: 200, seed: 6 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(rest.length - 1), fc.nat(255), (at, byte) => {
         use(
           withRest(bytes => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hashFlaw } from './contenthash.ts'
 
 const digest = 'cd'.repeat(32)
@@ -32,8 +32,8 @@ test('canonical content hashes are accepted, others are rejected with a reason',
   }
 })
 
-test('any hexadecimal text is accepted or rejected with a reason', () => {
-  fc.assert(
+test('any hexadecimal text is accepted or rejected with a reason', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 140 }), bytes => {
       const flaw = hashFlaw(`0xe301${Buffer.from(bytes).toString('hex')}`)
       assert.ok(flaw === undefined || flaw.length < 100)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { isIPv4, isIPv6 } from 'node:net'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ipText, ipv6Hex } from './edge-address.ts'
 import { hexBytes } from './testing-events.ts'
 
@@ -31,8 +31,8 @@ test('IPv6 addresses are parsed', () => {
   for (const [text, hex] of rows) assert.equal(ipv6Hex(text), hex, text)
 })
 
-test('every 16 bytes are a valid IPv6 address', () => {
-  fc.assert(
+test('every 16 bytes are a valid IPv6 address', async () => {
+  await fc.assert(
     fc.property(hexBytes(4), hexBytes(16), (four, sixteen) => {
       assert.ok(ipText(four) === '' || isIPv4(ipText(four)))
       assert.ok(ipText(sixteen) === '' || isIPv6(ipText(sixteen)))

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createSlots } from './name-index.ts'
 
-test('the index behaves like a Map, also if all hashes collide', () => {
+test('the index behaves like a Map, also if all hashes collide', async () => {
   const step = fc.record({ row: fc.nat(60), add: fc.boolean() })
   for (const hashOf of [(row: number) => row * 7, () => 1023, (row: number) => 1020 + (row % 3)]) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), steps => {
         const slots = createSlots()
         const model = new Set<number>()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { anyText } from '../../base/text/testing-text.ts'
 import { isLabel } from './label.ts'
@@ -78,7 +78,7 @@ describe('spelling', () => {
     )
     let spelled = 0
     await fc.assert(
-      fc.asyncProperty(anything, async typed => {
+      fc.property(anything, async typed => {
         const spelling = await normalizeLabel(typed).catch(error => {
           if (!isFault(error, 'name/invalid')) throw error
         })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes } from '../../base/bytes.ts'
 import type { Log } from './decode-events.ts'
 import { childNode } from './label.ts'
@@ -31,8 +31,8 @@ function facts(registry: Registry): unknown {
 describe('undoing', () => {
   const blocks = fc.array(fc.array(log, { maxLength: 8 }), { minLength: 1, maxLength: 30 })
 
-  test('a rewind gives the state of that block, and blocks can be applied again', () => {
-    fc.assert(
+  test('a rewind gives the state of that block, and blocks can be applied again', async () => {
+    await fc.assert(
       fc.property(blocks, blocks, fc.nat(), (before, after, cut) => {
         const registry = createRegistry(contracts)
         const expected = createRegistry({ ...contracts, seed: 99 })
@@ -52,8 +52,8 @@ describe('undoing', () => {
     )
   })
 
-  test('a checkpoint continues exactly, undo included', () => {
-    fc.assert(
+  test('a checkpoint continues exactly, undo included', async () => {
+    await fc.assert(
       fc.property(blocks, fc.nat(), (blocks, cut) => {
         const registry = createRegistry(contracts)
         for (const logs of blocks) push(registry, logs)

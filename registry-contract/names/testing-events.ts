@@ -1,6 +1,6 @@
 // Arbitrary events for tests: mostly valid ones, of both deployments, so that most of them change something.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type ClaimEvent,
   type EdgeEvent,

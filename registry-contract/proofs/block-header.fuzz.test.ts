@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { equalBytes } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { encodeHeader, readHeader } from './block-header.ts'
@@ -18,12 +18,12 @@ function read(bytes: Uint8Array): ReturnType<typeof readHeader> | undefined {
   }
 }
 
-test('any bytes, changes and deep nesting are read as a header or cause a Fault', () => {
-  fc.assert(
+test('any bytes, changes and deep nesting are read as a header or cause a Fault', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 700 }), bytes => void read(bytes)),
     { numRuns: 300, seed: 7 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(header.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
       const bytes = header.slice()
       bytes[at]! ^= mask
@@ -34,7 +34,7 @@ test('any bytes, changes and deep nesting are read as a header or cause a Fault'
   assert.equal(read(new Uint8Array(2000).fill(0xc1)), undefined)
 })
 
-test('any JSON causes a Fault or is encoded to bytes with the same fields', () => {
+test('any JSON causes a Fault or is encoded to bytes with the same fields', async () => {
   const quantity = fc.bigInt({ min: 0n, max: (1n << 48n) - 1n }).map(n => `0x${n.toString(16)}`)
   const data = (bytes: number) =>
     fc.uint8Array({ minLength: bytes, maxLength: bytes }).map(b => `0x${Buffer.from(b).toString('hex')}`)
@@ -57,7 +57,7 @@ test('any JSON causes a Fault or is encoded to bytes with the same fields', () =
     nonce: data(8),
     baseFeePerGas: fc.option(quantity),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(block, given => {
       const bytes = encodeHeader(given)
       const header = readHeader(bytes)
@@ -66,7 +66,7 @@ test('any JSON causes a Fault or is encoded to bytes with the same fields', () =
     }),
     { numRuns: 100, seed: 7 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), value => {
       try {
         encodeHeader(value)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fault, isFault } from '../../base/fault.ts'
 import { verifyProof } from './name-proof.ts'
 import { parseProof } from './proof-answers.ts'
@@ -47,7 +47,7 @@ test('a proof of many slots with changed, removed or inserted bytes is rejected'
     at.map(at => bytes.slice(0, at)),
   )
   await fc.assert(
-    fc.asyncProperty(corrupt, async changed => {
+    fc.property(corrupt, async changed => {
       const same = Buffer.compare(changed, bytes) === 0
       assert.equal(await accepted('everything', changed), same)
     }),
@@ -55,7 +55,7 @@ test('a proof of many slots with changed, removed or inserted bytes is rejected'
   )
 })
 
-test('any answer of an endpoint is a list of nodes or causes a Fault', () => {
+test('any answer of an endpoint is a list of nodes or causes a Fault', async () => {
   const nodes = fc.array(fc.oneof(fc.constant('0xc0'), fc.constant('0x'), fc.string(), fc.jsonValue()), {
     maxLength: 3,
   })
@@ -63,7 +63,7 @@ test('any answer of an endpoint is a list of nodes or causes a Fault', () => {
     accountProof: fc.oneof(nodes, fc.jsonValue()),
     storageProof: fc.oneof(fc.array(fc.oneof(fc.record({ proof: nodes }), fc.jsonValue()), { maxLength: 3 })),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(answer, fc.jsonValue()), value => {
       try {
         for (const node of parseProof(value, 2).account) assert(node instanceof Uint8Array)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes, equalBytes } from '../../base/bytes.ts'
 import { type FaultCode, isFault } from '../../base/fault.ts'
 import { decodeProof, encodeProof, proofBytesMax } from './proof-codec.ts'
@@ -24,10 +24,10 @@ describe('proof as bytes', () => {
     }
   })
 
-  test('decoded bytes are the canonical encoding', () => {
+  test('decoded bytes are the canonical encoding', async () => {
     const { bytes } = proofFixture('mysite')
     const change = fc.tuple(fc.nat(bytes.length - 1), fc.nat(255), fc.constantFrom('set', 'cut', 'insert'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), changes => {
         let changed = bytes
         for (const [at, value, how] of changes) {
@@ -39,7 +39,7 @@ describe('proof as bytes', () => {
       }),
       { numRuns: 500, seed: 7 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
         const proof = decode(concatBytes([Uint8Array.of(1), bytes]))
         if (proof) assert(equalBytes(encodeProof(proof), concatBytes([Uint8Array.of(1), bytes])))

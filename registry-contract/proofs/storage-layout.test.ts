@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { keccak_256 } from '@noble/hashes/sha3.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes, fromHex, toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { type NameRecord, recordOf, slotsOf } from './storage-layout.ts'
@@ -122,10 +122,10 @@ describe('layout', () => {
     }
   })
 
-  test('any words are a record or cause a Fault, in at most three rounds and thirteen slots', () => {
+  test('any words are a record or cause a Fault, in at most three rounds and thirteen slots', async () => {
     const word = fc.uint8Array({ minLength: 32, maxLength: 32 }).map(toHex)
     const length = fc.nat(300).map(n => n.toString(16).padStart(64, '0'))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(70),
         word,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { concat, N, Signature, toBeHex, Wallet } from 'ethers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { decodeGrant, encodeGrant, grantLifeMsMax, grantText, signerOf } from './upload-grant.ts'
 
@@ -57,11 +57,11 @@ describe('grant', () => {
       assert.throws(() => decodeGrant(header, now + errorMs), { hint: /correct the clock/ })
   })
 
-  test('any header is accepted or causes a Fault', () => {
+  test('any header is accepted or causes a Fault', async () => {
     const anyJson = fc
       .jsonValue()
       .map(value => `INXT ${Buffer.from(JSON.stringify(value)).toString('base64url')}`)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), anyJson), header => {
         assert.throws(
           () => decodeGrant(header, now),

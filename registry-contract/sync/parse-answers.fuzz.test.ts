@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fault, isFault } from '../../base/fault.ts'
 import { parseData, parseHeader, parseLogs, parseQuantity } from './parse-answers.ts'
 
@@ -70,9 +70,9 @@ test('malformed answers are rejected', () => {
   )
 })
 
-test('any JSON is parsed or causes a Fault', () => {
+test('any JSON is parsed or causes a Fault', async () => {
   const field = fc.constantFrom(...Object.keys({ ...header, ...log }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), field, fc.boolean(), (value, name, whole) => {
       for (const parse of [
         () => parseHeader(whole ? value : { ...header, [name]: value }),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import type { Log } from '../names/decode-events.ts'
@@ -96,7 +96,7 @@ function facts(registry: Registry): unknown {
 }
 
 const event = registryEvent.map(logOf)
-const examples = fc.sample(event, { numRuns: 300, seed: 6 })
+const examples = await fc.sample(event, { numRuns: 300, seed: 6 })
 
 const owner = `0x${'0a'.repeat(20)}`
 

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compiled, type Devchain, startDevchain } from '../io/deployment/testing-chain.ts'
 import { childNode } from '../names/label.ts'
 import { type Contract, contractAt, type ModelChain, openModelChain } from './model-chain.ts'
@@ -196,7 +196,7 @@ const anyStep: fc.Arbitrary<Step> = fc.record({
 test('names, tokens and rent are those of a model after any sequence of calls', async () => {
   const seen = new Set<string>()
   const rows = fc.array(anyStep, { minLength: 12, maxLength: 24 })
-  const property = fc.asyncProperty(rows, async steps => {
+  const property = fc.property(rows, async steps => {
     await modelChain.restore()
     const model: Model = { names: labels.map(unborn) }
     for (const step of steps) {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AbiCoder } from 'ethers/abi'
 import { getCreateAddress } from 'ethers/address'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   constructorTypes,
   constructorValues,
@@ -223,7 +223,7 @@ test('the accounts of the sale are those of a model after any sequence of calls'
     /** Rows of small purchases stay below the minimum, so that there are refunds. */
     divisor: fc.constantFrom(1n, 1_000n),
   })
-  const property = fc.asyncProperty(row, async ({ sold, pause, after, divisor }) => {
+  const property = fc.property(row, async ({ sold, pause, after, divisor }) => {
     await modelChain.restore()
     modelChain.wait(day - 2)
     const model: Model = {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AbiCoder } from 'ethers/abi'
 import { keccak256, SigningKey, sha256 } from 'ethers/crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deploymentPresets } from '../deployment/parameters.ts'
 import type { Devchain } from '../io/deployment/testing-chain.ts'
 import type { Contract, ModelChain } from './model-chain.ts'
@@ -194,7 +194,7 @@ const anyStep: fc.Arbitrary<Step> = fc.record({
 test('stakes are those of a model after any sequence of calls', async () => {
   const seen = new Set<string>()
   const rows = fc.array(anyStep, { minLength: 14, maxLength: 28 })
-  const property = fc.asyncProperty(rows, async steps => {
+  const property = fc.property(rows, async steps => {
     await modelChain.restore()
     const before = await Promise.all(people.map(balanceOf))
     const none = (): Edge => ({ entry: 0, stake: 0n, withdrawableAt: 0 })

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { integerBelow, type Random, seededRandom } from '../../base/random.ts'
 import { decodeMessage, type Message } from '../wire/message.ts'
@@ -57,7 +57,7 @@ function mixed(random: Random, question: Question): Message | undefined {
   return { ...one, flags, answers: some(), authorities: some(), additionals: some() }
 }
 
-test('look-ups through hostile servers end and find no token that was not there', () => {
+test('look-ups through hostile servers end and find no token that was not there', async () => {
   const domains = ['shop.test', 'other.test', 'a.b.c.d.e.f.g.h.i.j.k.l.m.shop.test', 'nothing.test', 'com']
   const property = fc.property(fc.nat(), fc.constantFrom(...domains), (seed, domain) => {
     const random = seededRandom(seed)
@@ -76,5 +76,5 @@ test('look-ups through hostile servers end and find no token that was not there'
     const isClaimed = finding.hosts.some(({ name }) => labelsOf(name).includes(token))
     assert.ok(!isClaimed || domain.endsWith('shop.test'), domain)
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })

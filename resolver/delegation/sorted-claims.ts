@@ -9,7 +9,7 @@ import type { Claim } from './evaluate-claims.ts'
 export function changedDomains(before: readonly Claim[], after: readonly Claim[]): Set<string> {
   const changed = new Set<string>()
   if (before === after) return changed
-  for (let i = 0, j = 0; i < before.length || j < after.length; ) {
+  for (let i = 0, j = 0; i < before.length || j < after.length;) {
     const old = before[i]
     const fresh = after[j]
     if (old === fresh) {

@@ -82,7 +82,7 @@ export function runLookup(
   const random = seededRandom(options.seed ?? 1)
   const steps = lookUpDelegation(parseName(domain), { cache: cuts, random, times: new ServerTimes() })
   let questions = 0
-  for (let step = steps.next(); ; ) {
+  for (let step = steps.next(); ;) {
     if (step.done === true) return { finding: step.value, questions }
     const { question } = step.value
     if (question !== undefined) questions++

@@ -6,7 +6,7 @@
 // A private key is handled as octets: the scalar or seed for elliptic curves, the RSAPrivateKey structure (RFC 8017
 // A.1.2) for RSA. Lengths are checked first, and RSA exponents are short, so a hostile key cannot cost much time.
 
-import { createPrivateKey, createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto'
+import { createPrivateKey, createPublicKey, type KeyObject, type webcrypto } from 'node:crypto'
 import { concatBytes } from '../../base/bytes.ts'
 
 export const algorithms = {
@@ -155,7 +155,7 @@ export function parsePublicKey(algorithm: Algorithm, bytes: Uint8Array): KeyObje
   }
 }
 
-function publicJwk(algorithm: Algorithm, bytes: Uint8Array): JsonWebKey | undefined {
+function publicJwk(algorithm: Algorithm, bytes: Uint8Array): webcrypto.JsonWebKey | undefined {
   if (!isPublicKey(algorithm, bytes)) return undefined
   const { curve } = definitions[algorithm]
   if (curve === undefined) {

@@ -4,7 +4,7 @@ import { chmod, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type FaultCode, isFault } from '../../base/fault.ts'
 import { parseName } from '../wire/name.ts'
 import { algorithms, algorithmText, canSign, isRsa } from './algorithms.ts'
@@ -64,9 +64,9 @@ describe('key file', () => {
     }
   })
 
-  test('invalid files give a Fault that shows none of their content', () => {
+  test('invalid files give a Fault that shows none of their content', async () => {
     const good = privateFile(13, secret)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.string({ maxLength: 8 }), (at, piece) => {
         try {
           parsePrivateFile(good.slice(0, at) + piece + good.slice(at + piece.length), 'f')
@@ -105,10 +105,10 @@ describe('key ring', () => {
     usedAtS: 1_000_000,
   }
 
-  test('round trip, and only Faults for invalid text', () => {
+  test('round trip, and only Faults for invalid text', async () => {
     const text = keyringText(ring)
     assert.deepEqual(parseKeyring(text, 'f'), ring)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(text.length - 1), fc.string({ maxLength: 6 }), (at, piece) => {
         try {
           parseKeyring(text.slice(0, at) + piece + text.slice(at + piece.length), 'f')

@@ -4,7 +4,7 @@
 // passphrase. Only this program reads an encrypted key; other signers reject the file because it has no PrivateKey
 // field.
 
-import { createCipheriv, createDecipheriv, createPrivateKey, type JsonWebKey, scryptSync } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createPrivateKey, scryptSync, type webcrypto } from 'node:crypto'
 import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { types } from '../wire/codes.ts'
@@ -156,7 +156,7 @@ export function parsePrivateFile(text: string, file: string): PrivateKeyFile {
 
 /** Returns undefined if a field is missing or wrong. */
 function rsaSecret(fields: ReadonlyMap<string, string>): Uint8Array | undefined {
-  const key: JsonWebKey = { kty: 'RSA' }
+  const key: webcrypto.JsonWebKey = { kty: 'RSA' }
   for (const [field, part] of Object.entries(rsaFields)) {
     key[part] = Buffer.from(decode(fields.get(field))).toString('base64url')
   }

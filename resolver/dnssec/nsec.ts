@@ -123,7 +123,7 @@ export function nsec3Chain(
 ): Rrset[] {
   const all = new Map(names.map(at => [at.name, at]))
   for (const { name } of names) {
-    for (let at = name; at !== apex && !all.has((at = parentOf(at))); ) {
+    for (let at = name; at !== apex && !all.has((at = parentOf(at)));) {
       all.set(at, { name: at, types: [], isSigned: false })
     }
   }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { promisify } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { createResponder } from '../authoritative/responder.ts'
@@ -145,10 +145,10 @@ describe('an online-signed zone', () => {
     ])
   })
 
-  test('nameBefore leaves no room for other names', () => {
+  test('nameBefore leaves no room for other names', async () => {
     const octet = fc.integer({ min: 0, max: 255 }).map(n => String.fromCharCode(n))
     const label = fc.string({ unit: octet, minLength: 1, maxLength: 63 })
-    fc.assert(
+    await fc.assert(
       fc.property(label, label, fc.constantFrom(rootName, apex), (one, other, parent) => {
         const name = childOf(one, parent)
         const before = nameBefore(name)

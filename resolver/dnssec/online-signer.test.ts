@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { types } from '../wire/codes.ts'
 import { childOf, compareNames, type Name, nameText, parseName, rootName } from '../wire/name.ts'
 import { bitmapTypes } from '../wire/nsec-bitmap.ts'
@@ -104,7 +104,7 @@ describe('online signing', () => {
     assert.equal(verifySignature(signed, signed.signatures[0]!, key, nowS), 'valid')
   })
 
-  test('nameAfter returns the direct successor, also for the longest names', () => {
+  test('nameAfter returns the direct successor, also for the longest names', async () => {
     const labels = fc.array(
       fc.string({
         unit: fc.integer({ min: 0, max: 255 }).map(n => String.fromCharCode(n)),
@@ -113,7 +113,7 @@ describe('online signing', () => {
       }),
       { minLength: 1, maxLength: 5 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(labels, labels => {
         let name = rootName
         for (const label of labels) if (name.length + label.length < 254) name = childOf(label, name)

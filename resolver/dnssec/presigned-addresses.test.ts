@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { types } from '../wire/codes.ts'
 import { parseName } from '../wire/name.ts'
@@ -211,12 +211,12 @@ describe('codec of presigned addresses', () => {
     )
   })
 
-  test('arbitrary bytes give a Fault, or content with exactly this encoding', () => {
+  test('arbitrary bytes give a Fault, or content with exactly this encoding', async () => {
     const change = fc.record({
       at: fc.nat(encoded.length - 1),
       octets: fc.uint8Array({ minLength: 1, maxLength: 4 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(change, { minLength: 1, maxLength: 3 }),
         fc.nat(encoded.length),

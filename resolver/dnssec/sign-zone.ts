@@ -172,7 +172,7 @@ export function authority(apex: Name, sets: readonly Rrset[]): (set: Rrset) => b
   return ({ name, type }) => {
     const owner = foldCase(name)
     if (cuts.has(owner) && type !== types.DS && type !== types.NSEC) return false
-    for (let at = owner; at !== apex; ) {
+    for (let at = owner; at !== apex;) {
       at = parentOf(at)
       if (cuts.has(at) || dnames.has(at)) return false
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { seededRandom } from '../../base/random.ts'
 import { parseName } from '../wire/name.ts'
 import type { ResourceRecord } from '../wire/record.ts'
@@ -114,10 +114,10 @@ describe('validating a publication', () => {
   for (const [what, files, atS, refusal] of rows) {
     test(what, () => assert.equal(refusalOf(validatePublication(files, atS)), refusal))
   }
-  test('changed octets give a result and never an exception', () => {
+  test('changed octets give a result and never an exception', async () => {
     const short = signed(`${text.split('\n').slice(0, 4).join('\n')}\nn TXT "a"`)
     const bundle = places()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.nat({ max: 255 }), fc.boolean(), (at, octet, inZone) => {
         const [file, other] = [Buffer.from(short), Buffer.from(bundle)]
         const chosen = inZone ? file : other

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { seededRandom } from '../../base/random.ts'
 import { parseName } from '../wire/name.ts'
@@ -43,10 +43,10 @@ function dataIfAny(type: number, octets: Uint8Array): RecordData | undefined {
   }
 }
 
-test('finds one changed octet anywhere', () => {
+test('finds one changed octet anywhere', async () => {
   // Names are case-insensitive, so flipping a letter's case changes nothing.
   const flip = fc.integer({ min: 1, max: 255 }).filter(mask => mask !== 0x20)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...zones), fc.nat(), fc.nat(), flip, (zone, which, where, mask) => {
       const record = zone[which % zone.length]!
       const octets = Uint8Array.from(dataOctets(record.data))

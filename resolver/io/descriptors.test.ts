@@ -44,7 +44,7 @@ async function isAnswered(socket: Socket): Promise<boolean> {
   socket.write(frame(Buffer.alloc(12)))
   const { promise, resolve } = Promise.withResolvers<boolean>()
   socket.once('close', () => resolve(false))
-  socket.on('data', chunk => {
+  socket.on('data', (chunk: Buffer) => {
     framer.push(chunk)
     if (framer.next() !== undefined) resolve(true)
   })

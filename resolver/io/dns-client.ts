@@ -134,7 +134,7 @@ function queryTcp(options: DnsQuery, query: Message, deadline: AbortSignal): Pro
       fail('the server closed the connection')
     })
     socket.on('error', error => fail(error.message, error))
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       framer.push(chunk)
       for (let bytes = framer.next(); bytes !== undefined; bytes = framer.next()) {
         const answer = answerTo(query, bytes)

@@ -18,9 +18,7 @@ export interface LogUpdate
 }
 
 export type ZoneUpdate =
-  | LogUpdate
-  | Exclude<ZoneSource, LogSource>
-  | { readonly kind: 'removed' | 'unavailable' | 'not replicated' }
+  LogUpdate | Exclude<ZoneSource, LogSource> | { readonly kind: 'removed' | 'unavailable' | 'not replicated' }
 
 export function zoneUpdates(before: readonly Zone[], after: readonly Zone[]): Map<Name, ZoneUpdate> {
   const updates = new Map<Name, ZoneUpdate>()

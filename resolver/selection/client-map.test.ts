@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { linesMax, parseClientMap } from './client-map.ts'
@@ -53,7 +53,7 @@ test('reports all errors at once, with their lines', () => {
   assert.throws(() => parseClientMap('\n'.repeat(linesMax), 'm'), /more than/)
 })
 
-test('arbitrary text gives a Fault or a map', () => {
+test('arbitrary text gives a Fault or a map', async () => {
   const word = fc.constantFrom(
     '192.0.2.0/24',
     '::/0',
@@ -70,7 +70,7 @@ test('arbitrary text gives a Fault or a map', () => {
     '9'.repeat(99),
   )
   const texts = fc.array(fc.oneof({ weight: 6, arbitrary: word }, fc.string()), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, words => {
       try {
         parseClientMap(words.join(''), 'm')

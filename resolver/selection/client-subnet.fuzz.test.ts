@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { clientPrefix, parsePrefix, prefixText, readSubnet, subnetOption } from './client-subnet.ts'
 
 test('accepts exactly the families, lengths and sizes that RFC 7871 §6 allows', () => {
@@ -27,12 +27,12 @@ test('accepts exactly the families, lengths and sizes that RFC 7871 §6 allows',
       }
 })
 
-test('arbitrary bytes are rejected, or encode to the same bytes', () => {
+test('arbitrary bytes are rejected, or encode to the same bytes', async () => {
   const heads = fc.constantFrom([0, 1], [0, 2], [0, 0], [1, 1])
   const bytes = fc
     .tuple(heads, fc.nat(140), fc.constantFrom(0, 0, 0, 1), fc.uint8Array({ maxLength: 20 }))
     .map(([family, bits, scope, octets]) => Uint8Array.of(...family, bits, scope, ...octets))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(bytes, fc.uint8Array({ maxLength: 24 })), input => {
       const subnet = readSubnet(input)
       if (subnet === undefined) return

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { unlessFault } from '../../base/fault.ts'
 import { admittedEdges, parseEdgePolicy, plausibleCountries } from './edge-policy.ts'
 
@@ -55,12 +55,12 @@ test('an edge that is far from most others of its country does not count there',
   assert.deepEqual([...found.keys()], ['a', 'b', 'c', 'd', 'alone'])
 })
 
-test('a policy has both of two countries, whatever stands between them, or names the line', () => {
+test('a policy has both of two countries, whatever stands between them, or names the line', async () => {
   const gap = fc.string({ unit: fc.constantFrom(...',;:"“ \t\u00a0\r\n'), minLength: 1, maxLength: 3 })
   const property = fc.property(gap, between => {
     const policy = unlessFault(() => parseEdgePolicy(`allow DE${between}AT`))
     if (policy) assert.deepEqual([...policy.allow], ['DE', 'AT'])
     else assert.throws(() => parseEdgePolicy(`allow DE${between}AT`), /_edges:\d/)
   })
-  fc.assert(property, { seed: 1, numRuns: 500 })
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })

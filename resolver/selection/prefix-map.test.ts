@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import { type ClientPrefix, networkOf, parsePrefix, prefixText } from './client-subnet.ts'
 import { PrefixMap } from './prefix-map.ts'
@@ -41,8 +41,8 @@ const anyPrefix = fc
     prefix(`${(bits & -(1 << (16 - length))) >>> 8}.${bits & -(1 << (16 - length)) & 255}.0.0/${length}`),
   )
 
-test('scopes never overlap: all addresses in a scope get the same value and scope', () => {
-  fc.assert(
+test('scopes never overlap: all addresses in a scope get the same value and scope', async () => {
+  await fc.assert(
     fc.property(fc.array(anyPrefix, { maxLength: 12 }), fc.nat(0xffff), fc.nat(0xffff), (prefixes, a, b) => {
       const map = mapOf(...prefixes.map(prefixText))
       const first = map.find(Uint8Array.of(a >>> 8, a & 255, 0, 0))
@@ -53,8 +53,8 @@ test('scopes never overlap: all addresses in a scope get the same value and scop
   )
 })
 
-test('deleting frees all nodes', () => {
-  fc.assert(
+test('deleting frees all nodes', async () => {
+  await fc.assert(
     fc.property(
       fc.array(anyPrefix, { maxLength: 8 }),
       fc.array(anyPrefix, { maxLength: 8 }),

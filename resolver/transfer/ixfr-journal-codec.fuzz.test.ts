@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
@@ -41,8 +41,8 @@ const versions = fc.array(fc.array(fc.stringMatching(/^[a-z]{1,9}$/), { maxLengt
   maxLength: 4,
 })
 
-test('a stored journal provides the changes from every version', () => {
-  fc.assert(
+test('a stored journal provides the changes from every version', async () => {
+  await fc.assert(
     fc.property(versions, all => {
       const { zone, kept } = keptOf(all)
       const read = readJournal(concatBytes([...encodeJournal(kept)]))
@@ -76,10 +76,10 @@ test('a journal that leads to another zone, has a gap or is too large is ignored
   }
 })
 
-test('a journal that was truncated or changed is rejected', () => {
+test('a journal that was truncated or changed is rejected', async () => {
   const whole = concatBytes([...encodeJournal(keptOf([['a', 'b'], []]).kept)])
   const isMalformed = (error: unknown): boolean => isFault(error, 'bytes/malformed')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
       assert.throws(() => readJournal(whole.subarray(0, at)), isMalformed)
       const changed = Uint8Array.from(whole)
@@ -102,9 +102,9 @@ test('a journal with too many records is rejected before they are read', () => {
   )
 })
 
-test('random content with a valid checksum only throws Faults', () => {
+test('random content with a valid checksum only throws Faults', async () => {
   const magic = [...encodeJournal(keptOf([['a']]).kept)].slice(0, 2)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), octets => {
       const body = concatBytes([...magic, octets])
       const sum = createHash('sha256').update(body).digest()

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { types } from '../wire/codes.ts'
 import { parseName } from '../wire/name.ts'
@@ -58,8 +58,8 @@ const line = fc.oneof(
 )
 const version = fc.uniqueArray(line, { maxLength: 12 }).map(lines => lines.map(text => `${text}\n`).join(''))
 
-test('the changes turn every version into the last one', () => {
-  fc.assert(
+test('the changes turn every version into the last one', async () => {
+  await fc.assert(
     fc.property(fc.array(version, { minLength: 2, maxLength: 4 }), texts => {
       const journal = createJournal()
       const zones = texts.map((text, i) => zoneOf(4_294_967_294 + i, text))

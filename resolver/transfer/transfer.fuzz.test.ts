@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { createMeter } from '../../base/meter.ts'
 import { types } from '../wire/codes.ts'
@@ -38,8 +38,8 @@ const edited = fc.tuple(edits, fc.nat(packet.length)).map(([changes, cut]) => {
   return cut < 12 ? bytes : bytes.slice(0, cut + 20)
 })
 
-test('random packets and modified signed queries get no zone', () => {
-  fc.assert(
+test('random packets and modified signed queries get no zone', async () => {
+  await fc.assert(
     fc.property(fc.oneof(noise, edited), bytes => {
       try {
         readSigned(bytes)

@@ -21,7 +21,7 @@ const string = (count: number): string => u8(count) + fill(count)
 /** Labels that make a name of `count` octets in all. */
 function name(count: number): string {
   let hex = ''
-  for (let left = count - 1; left > 0; ) {
+  for (let left = count - 1; left > 0;) {
     // A label needs one octet of content.
     const octets = left === 65 ? 32 : Math.min(64, left)
     hex += string(octets - 1)

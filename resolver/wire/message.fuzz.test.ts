@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { decodeMessage, encodeMessage, type Message } from './message.ts'
 import { nameText, parseName } from './name.ts'
@@ -41,9 +41,9 @@ const packet = fc
     return bytes
   })
 
-test('random octets', () => {
+test('random octets', async () => {
   let read = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(packet, fc.uint8Array({ maxLength: 80 })), bytes => {
       const message = decodeOrFault(bytes)
       if (message === undefined) return

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import packet, { type Answer, type StringAnswer } from 'dns-packet'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { addressText } from '../../base/ip-address.ts'
@@ -115,8 +115,8 @@ function theirs(answer: Answer): unknown[] {
 }
 
 describe('beside dns-packet', () => {
-  test('it reads our messages', () => {
-    fc.assert(
+  test('it reads our messages', async () => {
+    await fc.assert(
       fc.property(message, sent => {
         const read = packet.decode(Buffer.from(encodeMessage(sent)))
         assert.equal(read.id, sent.id)
@@ -131,8 +131,8 @@ describe('beside dns-packet', () => {
       { seed: 1, numRuns: 500 },
     )
   })
-  test('we read its messages', () => {
-    fc.assert(
+  test('we read its messages', async () => {
+    await fc.assert(
       fc.property(message, sent => {
         const again = Buffer.from(packet.encode(packet.decode(Buffer.from(encodeMessage(sent)))))
         const read = decodeMessage(again)
@@ -181,8 +181,8 @@ describe('messages', () => {
     authorities: [],
     additionals: [],
   }
-  test('decoding is the inverse of encoding', () => {
-    fc.assert(
+  test('decoding is the inverse of encoding', async () => {
+    await fc.assert(
       fc.property(message, sent => assert.deepEqual(decodeMessage(encodeMessage(sent)), sent)),
       { seed: 3, numRuns: 300 },
     )

@@ -40,7 +40,7 @@ export function readName(reader: Reader): Name {
   }
   let at = start
   let resumeAt = -1
-  for (let hops = 0; ; ) {
+  for (let hops = 0; ;) {
     const length = bytes[at]
     if (length === undefined) throw malformed('a name runs past the end')
     if (length <= labelBytesMax && length > 0) {

@@ -9,7 +9,7 @@ import { malformed } from './reader.ts'
 export function bitmapTypes(octets: Uint8Array): number[] {
   const found: number[] = []
   let previous = -1
-  for (let at = 0; at < octets.length; ) {
+  for (let at = 0; at < octets.length;) {
     const window = octets[at]!
     const count = octets[at + 1] ?? 0
     const end = at + 2 + count

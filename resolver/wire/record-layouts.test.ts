@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import packet from 'dns-packet'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { equalBytes, fromHex, toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { types } from './codes.ts'
@@ -308,14 +308,14 @@ test('names are relative to the origin unless they end in an unescaped dot', () 
   assert.equal(dataText(parse('NS', 'a\\\\.')), 'a\\\\.')
 })
 
-test('random octets give a Fault or data whose text gives the same octets', () => {
+test('random octets give a Fault or data whose text gives the same octets', async () => {
   const seeds = [...rows, ...rareSamples].map(([type, text]) => ({
     type: types[type],
     octets: dataOctets(parse(type, text)),
   }))
   const edit = fc.array(fc.tuple(fc.nat(80), fc.nat(255)), { maxLength: 3 })
   let read = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...seeds), edit, fc.nat(12), (seed, edits, cut) => {
       const octets = Uint8Array.from(seed.octets.subarray(0, cut > 9 ? -(cut - 9) : undefined))
       for (const [at, octet] of edits) if (octets.length > 0) octets[at % octets.length] = octet

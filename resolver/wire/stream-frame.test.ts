@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { concatBytes } from '../../base/bytes.ts'
 import { createFramer, frame } from './stream-frame.ts'
 
 describe('frames', () => {
-  test('restores messages from any chunks', () => {
+  test('restores messages from any chunks', async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, chunkBytes) => {
         const stream = concatBytes(sent.map(frame))
         const framer = createFramer()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../base/fault.ts'
 import { classes, types } from '../wire/codes.ts'
 import { type Name, parseName } from '../wire/name.ts'
@@ -47,9 +47,9 @@ deep.below.here TYPE731 \\# 3 abcdef
     here.octets.fill(0)
     assert.ok(there.octets.every(octet => octet === 0))
   })
-  test('finds exactly the existing names', () => {
+  test('finds exactly the existing names', async () => {
     const label = fc.stringMatching(/^[a-c]{1,3}$/)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(label, { maxLength: 60 }),
         fc.array(label, { maxLength: 60 }),
@@ -64,9 +64,9 @@ deep.below.here TYPE731 \\# 3 abcdef
       { seed: 1, numRuns: 50 },
     )
   })
-  test('accepts data of any number and length', () => {
+  test('accepts data of any number and length', async () => {
     const data = fc.uint8Array({ maxLength: 65_535, size: 'max' })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(data, { minLength: 1, maxLength: 70 }), all => {
         const type = 65_400
         const name = parseName('large.example.com')

@@ -181,7 +181,7 @@ class Store {
   }
 
   *sets(): Generator<Rrset, void> {
-    for (let at = firstAt; at < this.packed.entriesEnd; ) {
+    for (let at = firstAt; at < this.packed.entriesEnd;) {
       const node = this.nodeAt(at)
       yield* node.sets
       at = node.endAt
@@ -295,7 +295,7 @@ class Node implements Cut {
     const data: RecordData[] = []
     const signatures: RecordData[] = []
     const count = store.u32(at)
-    for (at += 4; at < endAt; ) {
+    for (at += 4; at < endAt;) {
       const octetsAt = at + 2
       at = octetsAt + store.u16(at)
       const octets = store.view(octetsAt, at)

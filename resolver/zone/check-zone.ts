@@ -183,7 +183,7 @@ function checkBelow(
     // Owners of NSEC3 are hashes, so RFC 5155 §7.1 allows them in a zone with a DNAME at its apex.
     const isHashed = located.every(({ record: { type } }) => type === types.NSEC3 || type === types.RRSIG)
     const isGlue = located.every(({ record: { type } }) => glueTypes.has(type))
-    for (let above = owner; above !== apex && above !== rootName; ) {
+    for (let above = owner; above !== apex && above !== rootName;) {
       above = parentOf(above)
       if (dnames.has(above) && !isHashed) {
         errors.push(diagnostic(position, `${nameText(record.name)} is below the DNAME of ${nameText(above)}`))

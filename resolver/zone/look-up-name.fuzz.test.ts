@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { seededRandom } from '../../base/random.ts'
 import { signingKey } from '../dnssec/dnskey.ts'
 import { nsec3Hash } from '../dnssec/nsec.ts'
@@ -186,9 +186,9 @@ function validate(
 }
 
 for (const denial of ['nsec', 'nsec3'] as const) {
-  test(`every question has the right answer with a proof by ${denial}`, () => {
+  test(`every question has the right answer with a proof by ${denial}`, async () => {
     const seen = new Map<string, number>()
-    fc.assert(
+    await fc.assert(
       fc.property(zones, file => {
         fc.pre(checkZone({ ...file, isWhole: true }, apex).errors.length === 0)
         const plan = { ...defaultPlan, apex, keys, hasDigest: false, denial }

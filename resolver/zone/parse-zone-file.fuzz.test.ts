@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyText } from '../../base/text/testing-text.ts'
 import { parseName } from '../wire/name.ts'
 import { masterText, readMaster } from './parse-zone-file.ts'
@@ -59,10 +59,10 @@ const lines = fc
   )
   .map(rows => rows.map(row => row.join('')).join('\n'))
 
-test('random text', () => {
+test('random text', async () => {
   const origin = parseName('example.com')
   let records = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(lines, text, anyText(60)), file => {
       const read = readMaster(file, { origin })
       records += read.records.length

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { types } from '../wire/codes.ts'
 import {
   canonicalKey,
@@ -35,7 +35,7 @@ test('the order of RFC 4034 §6.1', () => {
   assert.deepEqual(shuffled.sort(compareNames).map(nameText), rfc4034)
 })
 
-test('the key sorts like the comparison', () => {
+test('the key sorts like the comparison', async () => {
   const label = fc.string({
     unit: fc.constantFrom('\0', '\x01', '-', 'a', 'B', 'b', 'ÿ'),
     minLength: 1,
@@ -44,7 +44,7 @@ test('the key sorts like the comparison', () => {
   const name = fc
     .array(label, { maxLength: 4 })
     .map(labels => labels.reduce<Name>((rest, one) => childOf(one, rest), rootName))
-  fc.assert(
+  await fc.assert(
     fc.property(name, name, (a, b) => {
       const [one, other] = [canonicalKey(a), canonicalKey(b)]
       assert.equal(Math.sign(compareNames(a, b)), one < other ? -1 : one > other ? 1 : 0)

@@ -82,9 +82,9 @@ export async function sealChange(entries: readonly Uint8Array[], recoveryKey: st
 /** The caller must have verified the series, because age does not prove who has encrypted it. */
 export async function openSeries(series: Buffer, recoveryKey: string): Promise<Map<string, Buffer>> {
   const files = new Map<string, Buffer>()
-  for (const changes = new Reader(series); !changes.isDone; ) {
+  for (const changes = new Reader(series); !changes.isDone;) {
     const packed = await buffer(await decrypted(inParts(changes.withLength()), [recoveryKey]))
-    for (const entries = new Reader(await promisify(gunzip)(packed)); !entries.isDone; ) {
+    for (const entries = new Reader(await promisify(gunzip)(packed)); !entries.isDone;) {
       const { name, size, pieces }: Header = JSON.parse(`${entries.withLength()}`)
       const content = Buffer.concat([files.get(name) ?? Buffer.alloc(1)], size ?? 0)
       for (const i of pieces) entries.take(pieceOf(content, i).length).copy(content, i * pieceBytes)

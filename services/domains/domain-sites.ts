@@ -20,7 +20,7 @@ export function siteInDomain(
   { label, byHost }: DomainSites,
 ): string | undefined {
   let named = byHost?.get(host)
-  for (let above = host; byHost && named === undefined && above !== domain; ) {
+  for (let above = host; byHost && named === undefined && above !== domain;) {
     above = above.slice(above.indexOf('.') + 1)
     named = byHost.get(`*.${above}`)
   }

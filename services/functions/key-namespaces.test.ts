@@ -32,7 +32,7 @@ const put = (keys: KeyValues, key: string, text = key): Promise<void> =>
 
 async function contentOf(keys: KeyValues, prefix = '', countMax = 1000): Promise<string[][]> {
   const content = []
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page = await keys.list({ prefix, after, countMax })
     for (const { key } of page.keys) content.push([key, fromUtf8((await keys.get(key))!.value)!])
     after = page.next

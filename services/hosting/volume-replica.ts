@@ -260,7 +260,7 @@ export class VolumeReplica {
    */
   async staysOnStop(): Promise<boolean> {
     const { clock, outlivesEdge } = this.#options
-    for (const endAt = this.#now + orderMs; this.#isInUse && this.holds; ) {
+    for (const endAt = this.#now + orderMs; this.#isInUse && this.holds;) {
       const staying = this.#heard().filter(([, { isLeaving }]) => !isLeaving)
       if (!staying.some(([, { isAble }]) => isAble)) return true
       if (!outlivesEdge) break

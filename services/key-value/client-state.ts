@@ -101,7 +101,7 @@ export class ClientState {
 export function countShareable(chunk: Uint8Array): number {
   let count = 0
   // `words` are still to come in the present command.
-  for (let at = 0, words = 0, isName = false; at < chunk.length || words > 0; ) {
+  for (let at = 0, words = 0, isName = false; at < chunk.length || words > 0;) {
     if (chunk[at++] !== (words === 0 ? asterisk : dollar)) return 0
     const start = at
     let number = 0

@@ -102,7 +102,7 @@ export class FormerReplicas {
   }
 
   async #copyFrom(replica: string, site: string, handover: Handover): Promise<void> {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const range = { prefix: '', after, countMax: pageKeys }
       const { keys = [] }: Answer = await this.#options.ask(replica, { kind: 'list', site, range })
       for (const { key, version } of keys) {

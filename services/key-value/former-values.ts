@@ -48,7 +48,7 @@ export async function removeFormerValues(
 
 /** A store removes expired keys by itself. */
 async function expireAll(store: ValueStore, space: string, expiresAt: number): Promise<void> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const keys = await store.list(space, { prefix: '', after, countMax: pageKeys })
     await Promise.all(
       keys.map(({ key, version }) =>

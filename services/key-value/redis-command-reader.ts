@@ -15,8 +15,7 @@ export interface CommandLimits {
 
 /** `bytes` is what the command has reserved. After an error, the connection cannot be read further. */
 export type ReadCommand =
-  | { readonly args: readonly Buffer[]; readonly bytes: number }
-  | { readonly error: string }
+  { readonly args: readonly Buffer[]; readonly bytes: number } | { readonly error: string }
 
 const lineBytesMax = 64 * 1024
 /** Memory overhead per argument. */

@@ -45,7 +45,7 @@ export class RedisScanner {
   /** Returns the number of messages that end in the chunk. Empty lines do not count. */
   count(chunk: Uint8Array): number {
     let count = 0
-    for (let at = 0; at < chunk.length && (at = this.end(chunk, at)) >= 0; ) if (!this.#isEmpty) count++
+    for (let at = 0; at < chunk.length && (at = this.end(chunk, at)) >= 0;) if (!this.#isEmpty) count++
     return count
   }
 

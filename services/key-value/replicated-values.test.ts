@@ -203,7 +203,7 @@ test('lists are ordered, complete over several pages, and leave out deleted and 
   clock.now += 2000
   for (let i = 0; i < 10; i++) await values.delete('site', `a/0${i}`)
   const found: string[] = []
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page = await edges.get('edge-2')!.list('site', { prefix: 'a/', after, countMax: 7 })
     found.push(...page.keys.map(({ key }) => key))
     after = page.next

@@ -309,7 +309,7 @@ export class ReplicatedValues {
 
   /** Yields the newest version of each key that any replica has. Fault net/unreachable. */
   async *all(site: string): AsyncGenerator<KeyedValue> {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page: KeyPage = await this.list(site, { prefix: '', after, countMax: copiedMax })
       for (const { key, version, expiresAt } of page.keys) {
         let newest = await this.#store.get(site, key)
@@ -374,7 +374,7 @@ export class ReplicatedValues {
     const others = this.#rankedReplicasOf(site).filter(replica => replica !== this.#options.self)
     if (others.length === replicasMax) return true
     const copyFrom = async (replica: string): Promise<true> => {
-      for (let after: string | undefined = ''; after !== undefined; ) {
+      for (let after: string | undefined = ''; after !== undefined;) {
         const range = { prefix: '', after, countMax: copiedMax }
         const { keys = [] }: Answer = await this.#ask(replica, { kind: 'list', site, range })
         for (const { key } of keys) {
@@ -391,7 +391,7 @@ export class ReplicatedValues {
   async #copyTo(replica: string, site: string): Promise<boolean> {
     const store = this.#store
     try {
-      for (let after: string | undefined = ''; after !== undefined; ) {
+      for (let after: string | undefined = ''; after !== undefined;) {
         const keys = await store.list(site, { prefix: '', after, countMax: copiedMax })
         const range = { prefix: '', after, countMax: 2 * copiedMax }
         const { keys: theirs = [] } = await this.#ask(replica, { kind: 'list', site, range })

@@ -187,7 +187,7 @@ function read(
 ): SignedRecord[] {
   const { to = '' } = gridRangeOf(last)
   const records: SignedRecord[] = []
-  for (let from = gridRangeOf(first).from; ; ) {
+  for (let from = gridRangeOf(first).from; ;) {
     const startedAt = trie.now
     let next: string | undefined
     trie.onEvent = (_, event) => {

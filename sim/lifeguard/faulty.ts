@@ -54,7 +54,7 @@ export function simulateFaulty(
     if (!isFaulty(swarm.indexOf(event.member.id))) wronglyRemoved.add(event.member.id)
   }
   let settledMs = Number.POSITIVE_INFINITY
-  for (const stepMs = 5000; swarm.now < durationMs; ) {
+  for (const stepMs = 5000; swarm.now < durationMs;) {
     swarm.run(stepMs)
     settledMs = healthy.every(isExact) ? Math.min(settledMs, swarm.now) : Number.POSITIVE_INFINITY
   }

@@ -122,7 +122,7 @@ test('a home edge with a full disk does not get the lead, and one that keeps fai
     assert.deepEqual(await keepWriting(world, [1], 60_000), { failed: 0, moves: 0 })
     world.edges[0]!.isFull = false
     let returns = 0
-    for (const endAt = world.clock.now() + 600_000; world.clock.now() < endAt; ) {
+    for (const endAt = world.clock.now() + 600_000; world.clock.now() < endAt;) {
       await Promise.all([put(world, 1), world.clock.wait(1000)])
       if (world.leader !== 0) continue
       returns++

@@ -88,7 +88,7 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
   const restored = integerBelow(random, edges)
   const backups: DiskImage[] = []
   const disturb = async (): Promise<void> => {
-    for (let endAt = 1000 * seconds; clock.now() < endAt; ) {
+    for (let endAt = 1000 * seconds; clock.now() < endAt;) {
       if (random.next() < 0.5) void world.nameHome(integerBelow(random, edges), integerBelow(random, edges))
       // The next faults strike a handover, or a store that sleeps or wakes.
       const quietMs = random.next() < 0.25 ? 75_000 : 0

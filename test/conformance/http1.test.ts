@@ -56,7 +56,7 @@ describe('HTTP/1.1', () => {
     const socket = connect({ port: server.port, host: '127.0.0.1', noDelay: true })
     socket.on('error', () => {})
     const parts: Buffer[] = []
-    socket.on('data', part => parts.push(part))
+    socket.on('data', (part: Buffer) => parts.push(part))
     const closed = new Promise<void>(resolve => socket.once('close', () => resolve()))
     for (const piece of pieces) {
       await new Promise<void>(resolve => socket.write(piece, 'latin1', () => setImmediate(resolve)))

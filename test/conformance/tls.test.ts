@@ -173,7 +173,7 @@ describe('TLS', () => {
       new Promise(resolve => {
         const socket = connectBare(port, address)
         const parts: Buffer[] = []
-        socket.on('data', part => parts.push(part)).on('error', () => {})
+        socket.on('data', (part: Buffer) => parts.push(part)).on('error', () => {})
         socket.once('close', () => resolve(Buffer.concat(parts).toString('hex')))
         socket.write(bytes)
       })

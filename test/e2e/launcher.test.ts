@@ -1,4 +1,4 @@
-// `inxt` runs on Node.js 24 whichever version starts it, or explains what to install.
+// `inxt` runs on Node.js 26 whichever version starts it, or explains what to install.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

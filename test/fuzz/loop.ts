@@ -70,7 +70,7 @@ export function fuzz(target: Target, options: LoopOptions): Outcome {
   }
   run(corpus)
   coverage.fresh()
-  for (let size = 64; options.goesOn(executions); ) {
+  for (let size = 64; options.goesOn(executions);) {
     const inputs = Array.from({ length: size }, () => changed(corpus, target.mutators, random))
     run(inputs)
     const blocks = coverage.fresh()
@@ -120,7 +120,7 @@ function textOf(error: unknown): string {
 function smaller(input: Uint8Array, isSame: (input: Uint8Array) => boolean): Uint8Array {
   let small = input
   for (let size = small.length >> 1; size > 0; size >>= 1) {
-    for (let at = 0; at < small.length; ) {
+    for (let at = 0; at < small.length;) {
       const shorter = new Uint8Array(Buffer.concat([small.subarray(0, at), small.subarray(at + size)]))
       if (isSame(shorter)) small = shorter
       else at += size

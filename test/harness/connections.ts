@@ -91,7 +91,7 @@ export function openConnections(localAddress: string, authority: string): Connec
       delayed = undefined
       for (const what of all) what()
     })
-    stream.on('data', bytes => whenReady(() => handlers.part(bytes)))
+    stream.on('data', (bytes: Buffer) => whenReady(() => handlers.part(bytes)))
     stream.on('end', () =>
       whenReady(() => {
         isEnded = true

@@ -1,7 +1,7 @@
 // Builds a release and the npm package as docs/installation.md says, on an empty Debian 13 from the last commit.
 
 import assert from 'node:assert/strict'
-import { mkdtemp } from 'node:fs/promises'
+import { copyFile, mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -25,6 +25,9 @@ async function versionOf(program: string): Promise<string | undefined> {
 describe('a fresh clone', () => {
   before(async () => {
     await createSystem(system)
+    // The manual asks for a newer Node.js and npm than Debian has.
+    await runInSystem(system, 'apt-get update; apt-get install libatomic1 npm; npm install -g npm@11')
+    await copyFile(process.execPath, join(system, 'usr/local/bin/node'))
     for (const name of ['release', 'pack'])
       await onHost('git', ['clone', '--quiet', '--no-hardlinks', projectRoot, join(system, 'srv', name)])
   })

@@ -12,7 +12,7 @@ import {
   SignatureKind,
   SymbolFlags,
   type Type,
-} from 'typescript/unstable/sync'
+} from 'typescript/sync'
 
 const root = join(import.meta.dirname, '..', '..')
 const entry = join(root, 'client', 'inxt.ts')
@@ -23,7 +23,7 @@ export function libraryPage(): string {
   const api = new API({ cwd: root })
   try {
     const openProjects = [join(root, 'deploy', 'tsconfig.json')]
-    const { program, checker } = api.updateSnapshot({ openProjects }).getProjects()[0]!
+    const { program, checker } = api.createSnapshot({ openProjects }).getProjects()[0]!
     const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry)!)!)
     return pageOf(new Reference(checker, exported), exported)
   } finally {

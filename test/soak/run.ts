@@ -197,7 +197,7 @@ async function live(
     soak.log(`${soak.team.sites.length} sites; at most ${useText(soak.resources.peak)}`)
   }
   for (const name of triesEach ? soak.faultNames : []) await round(soak, name)
-  for (const endsAt = performance.now() + spanMs; performance.now() < endsAt; ) await round(soak)
+  for (const endsAt = performance.now() + spanMs; performance.now() < endsAt;) await round(soak)
   await soak.check('all')
   await soak.act('look up an error page')
   await soak.act('count queries')

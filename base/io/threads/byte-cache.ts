@@ -267,7 +267,7 @@ export class SharedCache {
 
   /** Returns the position for a new record. The free space lies between the head and the oldest record. */
   #allocate(units: number): number {
-    for (let movedUnits = 0; ; ) {
+    for (let movedUnits = 0; ;) {
       const head = this.#state[headAt]!
       const freeUnits = this.#units - this.#state[usedAt]!
       const unitsToEnd = this.#units - head

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { Worker } from 'node:worker_threads'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FairShare } from '../../limits/fair-share.ts'
 import { type CountsMemory, openCounts, SharedCounts, shareCounts } from './joint-counts.ts'
 import { SharedFairShare } from './joint-fair-share.ts'
@@ -18,7 +18,7 @@ function inThread(counts: SharedCounts, code: string, flag?: Int32Array, other?:
   return new Worker(source, { eval: true, workerData: { memory: counts.invite(), flag, other } })
 }
 
-test('threads that come and go decide like one FairShare', () => {
+test('threads that come and go decide like one FairShare', async () => {
   const step = fc.record({
     action: fc.constantFrom('acquire', 'acquire', 'acquire', 'acquire', 'release', 'end'),
     thread: fc.nat(2),
@@ -49,7 +49,7 @@ test('threads that come and go decide like one FairShare', () => {
       }
     }
   })
-  fc.assert(property, { numRuns: 30, seed: 1 })
+  await fc.assert(property, { numRuns: 30, seed: 1 })
 })
 
 test('the end of a link releases its counts and wakes those who wait', async t => {

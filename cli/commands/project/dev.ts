@@ -128,7 +128,7 @@ function followVersion(version: () => Promise<string>, action: () => Promise<voi
   const follow = async (): Promise<void> => {
     let reported = await version()
     let before = reported
-    for (let waitMs = checkMs; !end.signal.aborted; ) {
+    for (let waitMs = checkMs; !end.signal.aborted;) {
       await delay(waitMs, end.signal)
       const startedAt = realClock.now()
       // While a build empties the folder, it may not exist.

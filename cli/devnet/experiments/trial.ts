@@ -137,7 +137,7 @@ export class Trial {
 
   async #waitFor(check: Check, onLate: () => void): Promise<string> {
     const lateAt = Math.max(this.#startedAt + patienceMs, realClock.now() + patienceMs / 6)
-    for (let isLate = false; ; ) {
+    for (let isLate = false; ;) {
       const text = await check(await this.look())
       if (text) return text
       if (!isLate && realClock.now() >= lateAt) {

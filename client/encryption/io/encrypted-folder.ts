@@ -87,7 +87,7 @@ async function* readChunks(file: ScannedFile, chunkBytes: number): AsyncGenerato
   })
   for (let left = file.sizeBytes; left > 0; left -= chunkBytes) {
     const chunk = Buffer.allocUnsafe(Math.min(left, chunkBytes))
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const { bytesRead } = await handle.read(chunk, at)
       if (bytesRead === 0) throw changedFile(file)
       at += bytesRead

@@ -67,7 +67,7 @@ export class BodyWriter implements Arrival {
   }
 
   #toPages(chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const run = this.#body.runs[this.#runIndex]!
       const copiedBytes = copyShared(chunk.subarray(at), run.subarray(this.#runOffset))
       at += copiedBytes

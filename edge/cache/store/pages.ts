@@ -44,7 +44,7 @@ export class Pages {
 
   runsOf(first: number, bytes: number): Runs {
     const runs: Buffer[] = []
-    for (let [page, left] = [first, bytes]; left > 0; ) {
+    for (let [page, left] = [first, bytes]; left > 0;) {
       let count = 1
       while (count * pageBytes < left && this.#skip(page + count - 1, 1) === page + count) count++
       runs.push(Buffer.from(this.#memory, page * pageBytes, Math.min(left, count * pageBytes)))

@@ -75,7 +75,7 @@ export class RetiredEntries {
       table.get(variable.retiredBytes) > bytesMax &&
       (bytes > pages.freeBytes || pages.usedBytes + bytes > this.#storedBytesMax + bytesMax)
     let sparedBytes = 0
-    for (let next = this.#inPages.oldest; next !== noRow && isCrowded(); ) {
+    for (let next = this.#inPages.oldest; next !== noRow && isCrowded();) {
       const row = next
       next = this.#inPages.after(row)
       const withThis = sparedBytes + memoryOf(table, row)

@@ -115,7 +115,7 @@ export class StoredBody {
     try {
       const end = Math.min(range?.end ?? this.sizeBytes, this.sizeBytes)
       let sendsFile = acceptsFiles
-      for (let at = range?.start ?? 0; at < end; ) {
+      for (let at = range?.start ?? 0; at < end;) {
         if (at >= this.#writtenBytes) await this.#awaitByte(at)
         const run: FileRun | undefined = sendsFile ? this.#fileRun(at, end) : undefined
         const part = run ?? (await this.#bytes(at, Math.min(at + partBytes, this.#writtenBytes, end)))

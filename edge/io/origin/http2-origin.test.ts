@@ -4,7 +4,14 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
-import { connect, constants, createSecureServer, createServer, type ServerHttp2Stream } from 'node:http2'
+import {
+  connect,
+  constants,
+  createSecureServer,
+  createServer,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { test } from 'node:test'
 import type { TLSSocket } from 'node:tls'
@@ -85,7 +92,7 @@ test('a request in a protocol that the origin lacks does not shut out other visi
 test('gRPC streams in both directions, with trailers, errors and cancellation', async t => {
   const type = { 'content-type': 'application/grpc' }
   const streams: ServerHttp2Stream[] = []
-  const server = createServer().on('stream', (stream, headers) => {
+  const server = createServer().on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
     streams.push(stream.on('error', () => {}))
     assert.equal(headers['te'], 'trailers')
     if (headers[':path'] === '/Missing')

@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import os from 'node:os'
 import { after, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createGuard, literalOf } from '../../../base/io/public-address.ts'
 import { createOrigin } from './origin-client.ts'
 
@@ -92,7 +92,7 @@ test('these are the networks of all its interfaces, as they are now', t => {
   assert.deepEqual(['1.2.3.99', '1.2.4.4'].map(permits), [true, false])
 })
 
-test('no notation of a loopback or private address in a URL is permitted', () => {
+test('no notation of a loopback or private address in a URL is permitted', async () => {
   const spellings = [
     '127.1',
     '0x7f.0.0.1',
@@ -106,7 +106,7 @@ test('no notation of a loopback or private address in a URL is permitted', () =>
     const literal = literalOf(new URL(`http://${host}/`).hostname)
     assert.ok(literal !== undefined && !guard.permits(literal), host)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.ipV4Extended(), host => {
       const literal = literalOf(new URL(`http://${host}/`).hostname)
       assert.notEqual(literal, undefined)

@@ -90,7 +90,7 @@ export class CacheSaver {
   /** Runs `round` a last time after the stop has begun. */
   async #repeat(round: () => Promise<void>): Promise<void> {
     const { signal } = this.#stopping
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       await delay(roundMs, signal)
       isLast = signal.aborted
       await round()

@@ -56,7 +56,7 @@ export class SavedBodies {
     try {
       await using file = await open(this.#pathOf(number), 'r')
       const chunk = Buffer.allocUnsafeSlow(chunkBytes)
-      for (let [sum, at] = [0, 0]; isWanted(); ) {
+      for (let [sum, at] = [0, 0]; isWanted();) {
         const { bytesRead } = await file.read(chunk, 0, chunkBytes, at)
         if (bytesRead === 0) return sum
         sum = crc32(chunk.subarray(0, bytesRead), sum)

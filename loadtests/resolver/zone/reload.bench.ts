@@ -46,7 +46,7 @@ async function lookUp(isDone: (serial: number) => boolean): Promise<number[]> {
   socket.connect(port, address)
   await once(socket, 'connect')
   const waits: number[] = []
-  for (let serial = 0; !isDone(serial); ) {
+  for (let serial = 0; !isDone(serial);) {
     const startedAt = realClock.now()
     socket.send(question)
     const [packet] = (await once(socket, 'message')) as [Uint8Array]

@@ -37,7 +37,7 @@ const servers = {
     createTlsServer({ cert, key }, socket => {
       const framer = createFramer()
       socket.on('error', () => {})
-      socket.on('data', chunk => {
+      socket.on('data', (chunk: Buffer) => {
         framer.push(chunk)
         for (let packet = framer.next(); packet !== undefined; packet = framer.next())
           void answerPacket(packet).then(answer => socket.write(frame(answer)))

@@ -23,7 +23,7 @@ export function streamConnection(socket: Socket): Connection {
   socket.on('close', () => {
     for (const { reject } of waiting.values()) reject(socket.errored ?? new Error('the connection is closed'))
   })
-  socket.on('data', chunk => {
+  socket.on('data', (chunk: Buffer) => {
     framer.push(chunk)
     for (let bytes = framer.next(); bytes !== undefined; bytes = framer.next()) {
       const found = bytes.length < 2 ? undefined : waiting.get((bytes[0]! << 8) | bytes[1]!)

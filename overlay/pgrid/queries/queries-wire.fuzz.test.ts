@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../../base/fault.ts'
 import { peerIdOf } from '../../peer-id.ts'
 import { frameBytesMax } from '../fields.ts'
@@ -89,8 +89,8 @@ const kinds: { [Kind in QueryMessage['kind']]: fc.Arbitrary<unknown> } = {
 }
 const message = fc.oneof(...Object.values(kinds)) as fc.Arbitrary<QueryMessage>
 
-test('decoding an encoded message returns it unchanged', () => {
-  fc.assert(
+test('decoding an encoded message returns it unchanged', async () => {
+  await fc.assert(
     fc.property(message, value => {
       assert.deepEqual({ ...decodeQuery(encodeQuery(value)) }, { ...value })
     }),
@@ -98,9 +98,9 @@ test('decoding an encoded message returns it unchanged', () => {
   )
 })
 
-test('changed bytes throw a Fault, or are the only encoding of their message', () => {
+test('changed bytes throw a Fault, or are the only encoding of their message', async () => {
   const changes = fc.array(fc.tuple(fc.nat(300), fc.nat(255)), { minLength: 1, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(message, changes, (value, list) => {
       const bytes = Uint8Array.from(encodeQuery(value))
       for (const [at, byte] of list) if (at < bytes.length) bytes[at] = byte
@@ -110,8 +110,8 @@ test('changed bytes throw a Fault, or are the only encoding of their message', (
   )
 })
 
-test('random bytes throw a Fault or decode to a message', () => {
-  fc.assert(
+test('random bytes throw a Fault or decode to a message', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), fc.nat(11), (bytes, kind) => {
       expectFaultOrIdentity(Uint8Array.of(kind, ...bytes))
     }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../../base/fault.ts'
 import { peerIdOf } from '../../peer-id.ts'
 import type { SignedRecord } from '../../records/record.ts'
@@ -51,8 +51,8 @@ const message: fc.Arbitrary<StructureMessage> = fc.oneof(
 )
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
-test('decoding an encoded message returns it unchanged', () => {
-  fc.assert(
+test('decoding an encoded message returns it unchanged', async () => {
+  await fc.assert(
     fc.property(message, value => {
       assert.deepEqual(plain(decodeStructure(encodeStructure(value))), plain(value))
     }),
@@ -60,9 +60,9 @@ test('decoding an encoded message returns it unchanged', () => {
   )
 })
 
-test('changed bytes throw a Fault, or are the only encoding of their frame', () => {
+test('changed bytes throw a Fault, or are the only encoding of their frame', async () => {
   const changes = fc.array(fc.tuple(fc.nat(500), fc.nat(255)), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(message, changes, fc.nat(1000), (value, list, cut) => {
       const bytes = Uint8Array.from(encodeStructure(value).slice(0, cut < 200 ? cut : undefined))
       for (const [at, byte] of list) if (at < bytes.length) bytes[at] = byte
@@ -76,8 +76,8 @@ test('changed bytes throw a Fault, or are the only encoding of their frame', () 
   )
 })
 
-test('random bytes throw a Fault', () => {
-  fc.assert(
+test('random bytes throw a Fault', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), bytes => {
       assert.throws(() => decodeStructure(bytes), isFault)
     }),

@@ -38,8 +38,7 @@ import { knownMax, type StructureMessage } from './structure-wire.ts'
 
 /** `placed`: it has a position and the records for it. `refused`: a frame was ignored. */
 export type StructureEvent =
-  | { kind: 'placed' | 'moved'; before: Path; after: Path }
-  | { kind: 'refused'; reason: 'forged' | 'unasked' }
+  { kind: 'placed' | 'moved'; before: Path; after: Path } | { kind: 'refused'; reason: 'forged' | 'unasked' }
 
 export type StructureEffect = Effect<StructureMessage, StructureEvent>
 type Effects = StructureEffect[]

@@ -102,7 +102,7 @@ export class BlockFile {
   read(from: number, to = Number.POSITIVE_INFINITY): StoredBlock[] {
     const bytes = this.#bytes(from, Math.min(to - from, readBytesMax))
     const found: StoredBlock[] = []
-    for (let at = 0; found.length < readBlocksMax; ) {
+    for (let at = 0; found.length < readBlocksMax;) {
       const end = bytes.indexOf('\n', at)
       if (end < 0) break
       try {
@@ -164,7 +164,7 @@ export class BlockFile {
     try {
       ftruncateSync(this.#descriptor, from)
       const bytes = Buffer.from(text)
-      for (let at = 0; at < bytes.length; )
+      for (let at = 0; at < bytes.length;)
         at += writeSync(this.#descriptor, bytes, at, bytes.length - at, from + at)
       fsyncSync(this.#descriptor)
     } catch (cause) {

@@ -83,7 +83,7 @@ async function readSources(): Promise<Sources> {
   const resolve = createRequire(import.meta.url).resolve
   const own = (await readdir(contractsFolder)).filter(file => file.endsWith('.sol')).sort()
   const sources: Sources = {}
-  for (const waiting = [...own]; waiting.length > 0; ) {
+  for (const waiting = [...own]; waiting.length > 0;) {
     const name = waiting.shift()!
     if (Object.hasOwn(sources, name)) continue
     const file = own.includes(name) ? join(contractsFolder, name) : resolve(name)

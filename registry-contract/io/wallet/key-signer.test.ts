@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toHex } from '../../../base/bytes.ts'
 import { privateKeySigner } from './key-signer.ts'
 
@@ -25,7 +25,7 @@ const transactions = fc.record(
 
 test('addresses and signatures are those of ethers', async () => {
   const typed = { Note: [{ name: 'text', type: 'string' }] }
-  const property = fc.asyncProperty(
+  const property = fc.property(
     keys,
     transactions,
     fc.string({ unit: 'grapheme' }),
@@ -46,7 +46,7 @@ test('addresses and signatures are those of ethers', async () => {
 })
 
 test('a transaction to a mistyped address is not signed', async () => {
-  const [fields] = fc.sample(transactions, { seed: 1, numRuns: 1 })
+  const [fields] = await fc.sample(transactions, { seed: 1, numRuns: 1 })
   const signer = privateKeySigner(`0x${'11'.repeat(32)}`)
   for (const to of ['', '0x1234', '0x5FbDB2315678afecb367f032d93F642f64180aA3'])
     await assert.rejects(signer.signTransaction({ ...fields!, to }), /address/)

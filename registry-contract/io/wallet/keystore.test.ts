@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { createKeystore, openKeystore, parseKeystore, readSecret } from './keystore.ts'
 
@@ -114,7 +114,7 @@ describe('keystore', () => {
   test('any changed character causes a Fault or has no effect', async () => {
     const keys = Object.values({ at: fc.nat(text.length - 1), to: fc.constantFrom(...'0f9"{}x,:') })
     await fc.assert(
-      fc.asyncProperty(keys[0] as fc.Arbitrary<number>, keys[1] as fc.Arbitrary<string>, async (at, to) => {
+      fc.property(keys[0] as fc.Arbitrary<number>, keys[1] as fc.Arbitrary<string>, async (at, to) => {
         const changed = text.slice(0, at) + to + text.slice(at + 1)
         try {
           const keystore = parseKeystore(changed, 'w')

@@ -43,5 +43,5 @@ ignoreProxy()
 process.once('disconnect', () => process.exit())
 process.once('message', async (registration: EdgeRegistration) => {
   const outcome = await register(registration)
-  process.send!(outcome, () => process.disconnect())
+  process.send!(outcome, () => process.disconnect!())
 })

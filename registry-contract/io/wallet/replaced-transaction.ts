@@ -11,8 +11,7 @@ import type { SentTransaction } from './sent-transactions.ts'
 
 /** `unknown`: it is older than the states that endpoints keep. */
 export type Replacement =
-  | { readonly kind: 'same'; readonly hash: string }
-  | { readonly kind: 'cancelled' | 'other' | 'unknown' }
+  { readonly kind: 'same'; readonly hash: string } | { readonly kind: 'cancelled' | 'other' | 'unknown' }
 
 /** Full nodes keep the states of 128 blocks; some nodes behind the endpoint may be ahead of others. */
 const blocksMax = 100

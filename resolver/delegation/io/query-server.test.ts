@@ -74,7 +74,7 @@ async function serve(behaviour: Behaviour, { hasTcp = false, delayMs = 0 } = {})
   const stream = createServer(socket => {
     const framer = createFramer()
     socket.on('error', () => {})
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       framer.push(chunk)
       const packet = framer.next()
       if (packet !== undefined) socket.end(Buffer.concat(hasTcp ? respond(packet, true).map(frame) : []))

@@ -60,7 +60,7 @@ export class QuerySockets {
     const waiting = { query, isOverdue: false, close }
     socket.on('error', () => {})
     socket.on('close', () => this.#fail(waiting))
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       framer.push(chunk)
       for (let bytes = framer.next(); bytes !== undefined && !socket.destroyed; bytes = framer.next())
         if (query.onPacket(bytes)) this.#end(waiting)

@@ -79,7 +79,9 @@ function validateInWorker(
     const timer = setTimeout(end, timeoutMs, undefined)
     signal.addEventListener('abort', stop)
     worker.once('message', end)
-    worker.once('error', error => end({ refusal: 'broken', why: `validation failed: ${error.message}` }))
+    worker.once('error', (error: Error) =>
+      end({ refusal: 'broken', why: `validation failed: ${error.message}` }),
+    )
     worker.once('exit', () => end({ refusal: 'broken', why: 'the validation thread ended early' }))
   })
 }

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isFault } from '../../../base/fault.ts'
 import { lifetimeOf, mostUrgent, spansOf } from '../../dnssec/validate-zone.ts'
 import { freshnessOf } from '../../owner-zones/zone-freshness.ts'
@@ -57,11 +57,11 @@ describe('a thread that reads zone files', () => {
   })
 })
 
-test('the lifetime covers all signatures', () => {
+test('the lifetime covers all signatures', async () => {
   const span = fc.tuple(fc.integer({ min: 1, max: 5 }), fc.integer({ min: 6, max: 28 }))
   const day = (number: number): string => `203001${String(number).padStart(2, '0')}000000`
   const beginS = Date.UTC(2030, 0, 1) / 1000
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(span, { maxLength: 6 }), spans => {
       const lines = spans.map(
         ([from, to]) => `@ RRSIG SOA 13 2 60 ${day(to)} ${day(from)} 1 example.com. AQ==\n`,

@@ -64,7 +64,7 @@ export function createZoneReader(maxOldGenerationSizeMb = memoryMb): ZoneReader 
       resourceLimits: { maxOldGenerationSizeMb },
     })
     worker.on('message', receive)
-    worker.once('error', error => worker === thread && fail(error))
+    worker.once('error', (error: Error) => worker === thread && fail(error))
     return worker
   }
   const post = (request: ReadRequest): void => {

@@ -56,7 +56,7 @@ export async function addBackup(
     })
     deleted.push(file)
   }
-  for (let spare: string[] | undefined; ; ) {
+  for (let spare: string[] | undefined; ;) {
     const stem = join(folder, `${prefix}${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
     try {
       const backup = await writeBackup(`${stem}.tar.gz${end}`, source, stem + incompleteEnd + end)

@@ -273,7 +273,7 @@ export class AcmeOrders {
     if (host.startsWith('*.') || seen?.hasAlias || seen?.isExpected)
       return this.#finish(host, replaces, authority, ['dns-01'])
     const failures: string[] = []
-    for (let types = this.#types; types.length > 0; ) {
+    for (let types = this.#types; types.length > 0;) {
       try {
         return await this.#finish(host, replaces, authority, types)
       } catch (error) {

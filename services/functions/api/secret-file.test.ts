@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseEnv } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseSecretFile } from './secret-file.ts'
 
 const pem = '-----BEGIN PRIVATE KEY-----\nTUlJ+/\nQUJD=\n-----END PRIVATE KEY-----'
@@ -112,7 +112,7 @@ test('a line with an error is read as Node.js reads it, for a server that is run
   assert.deepEqual(parseSecretFile('A=x#y\nB=1\nB=2', '.env').values, { A: 'x', B: '2' })
 })
 
-test('every word of a file is in a name or a value, or its line is named', () => {
+test('every word of a file is in a name or a value, or its line is named', async () => {
   const noise = fc.constantFrom('', '', '', ...'"\'`=:,; \t\u00a0“$', '\\"')
   const line = fc.tuple(noise, fc.constantFrom('=', '=', ': ', ' = '), noise, noise, noise)
   let checked = 0
@@ -131,6 +131,6 @@ test('every word of a file is in a name or a value, or its line is named', () =>
       checked++
     }
   })
-  fc.assert(property, { seed: 1, numRuns: 3000 })
+  await fc.assert(property, { seed: 1, numRuns: 3000 })
   assert.ok(checked > 1000, `only ${checked} values were checked`)
 })

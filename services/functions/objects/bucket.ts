@@ -67,7 +67,7 @@ const listedBucketsMax = 100
 /** Reads one key of each bucket. Faults of the space. */
 export async function bucketNames({ keys }: Pick<ObjectSpace, 'keys'>): Promise<string[]> {
   const names: string[] = []
-  for (let after = objectPrefix; names.length < listedBucketsMax; ) {
+  for (let after = objectPrefix; names.length < listedBucketsMax;) {
     const [first] = (await keys.entries({ prefix: objectPrefix, after, countMax: 1 })).entries
     if (first === undefined) break
     names.push(first.key.split('/')[1]!)
@@ -150,7 +150,7 @@ export class Bucket {
     const delimitedPrefixes: string[] = []
     // Leaves room for the last character of a cursor.
     let last = range.after.slice(0, keyBytesMax + lastCharacter.length)
-    for (let after: string | undefined = base + last; after !== undefined; ) {
+    for (let after: string | undefined = base + last; after !== undefined;) {
       const page = await this.#space.keys.entries({
         prefix,
         after,

@@ -193,7 +193,7 @@ export class PartKeeper {
   }
 
   async *#entries(prefix: string) {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page = await this.#options.keys.entries({ prefix, after, countMax: pageKeys })
       await inSlice()
       yield* page.entries

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fault } from '../../../base/fault.ts'
 import { readCompose } from './compose-file.ts'
 import { Interpolation } from './compose-variables.ts'
@@ -221,7 +221,7 @@ test('text after a closing quote in .env stops no deployment, and is named', () 
   assert.deepEqual(notes, ['.env, line 2: the text after the closing quote is left out'])
 })
 
-test('every word of .env is in a value, or a line is named', () => {
+test('every word of .env is in a value, or a line is named', async () => {
   const slip = fc.constantFrom('', '', '', ...'"\'`=:,; \t\u00a0“\\')
   const property = fc.property(slip, slip, slip, slip, (a, b, c, d) => {
     const problems: string[] = []
@@ -231,7 +231,7 @@ test('every word of .env is in a value, or a line is named', () => {
     if (named) assert.match(named, /^\.env, line [12]/)
     else assert.match([...values].join(), /A,.*x.*y.*,B,z$/)
   })
-  fc.assert(property, { seed: 1, numRuns: 2000 })
+  await fc.assert(property, { seed: 1, numRuns: 2000 })
 })
 
 test('a wrong line of .env is named without its content, and variables cannot multiply', () => {

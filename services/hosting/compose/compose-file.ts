@@ -141,7 +141,7 @@ function withLinks(services: readonly ComposeService[], { problems }: ComposePro
     }),
   }))
   const blocked = new Map(linked.map(({ name, waitsFor }) => [name, waitsFor]))
-  for (let before = 0; before !== blocked.size; ) {
+  for (let before = 0; before !== blocked.size;) {
     before = blocked.size
     for (const [name, waitsFor] of blocked)
       if (!waitsFor.some(({ service }) => blocked.has(service))) blocked.delete(name)

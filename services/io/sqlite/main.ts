@@ -22,7 +22,7 @@ let lastUsed: OpenCopy | undefined
 
 function read(length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length)
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const count = readSync(0, bytes, at, length - at, null)
     if (count === 0) process.exit()
     at += count
@@ -35,7 +35,7 @@ function reply([outcome, ...parts]: Reply): void {
   const bytes = Buffer.concat([head, ...parts])
   bytes.writeUInt32BE(head.length - 8, 0)
   bytes.writeUInt32BE(bytes.length - head.length, 4)
-  for (let at = 0; at < bytes.length; ) at += writeSync(1, bytes, at)
+  for (let at = 0; at < bytes.length;) at += writeSync(1, bytes, at)
 }
 
 function inputOf(bytes: Buffer) {

@@ -9,7 +9,7 @@ const token = new RegExp(String.raw`${comment}|${quoted}|(\?\d*|[:@$]${letters})
 /** Removes the comments and empty statements before the first statement. */
 export function fromFirstStatement(sql: string): string {
   let at = 0
-  for (blank.lastIndex = 0; blank.test(sql); ) at = blank.lastIndex
+  for (blank.lastIndex = 0; blank.test(sql);) at = blank.lastIndex
   return sql.slice(at)
 }
 

@@ -103,7 +103,7 @@ const timeLeft =
 async function listKeys({ values, site }: CommandContext, pattern: string): Promise<string[]> {
   const glob = globOf(pattern)
   const found: string[] = []
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page = await values.list(site, { prefix: prefixOf(pattern), after, countMax: 1000 })
     found.push(...page.keys.map(({ key }) => key).filter(key => glob(key)))
     if (found.length > keysMax) throw new RedisError(`ERR more than ${keysMax} keys: use SCAN`)
@@ -115,7 +115,7 @@ async function listKeys({ values, site }: CommandContext, pattern: string): Prom
 /** Removes the keys of this site only. */
 const removeAll: Run = async ({ values, site }, [mode]) => {
   if (mode !== undefined && !/^(a?sync)$/i.test(mode.toString())) throw syntaxError()
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page = await values.list(site, { prefix: '', after, countMax: 1000 })
     for (const { key } of page.keys) await values.delete(site, key)
     after = page.next

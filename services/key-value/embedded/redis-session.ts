@@ -79,7 +79,7 @@ export class RedisSession {
   #greet([version, ...args]: readonly string[]): Reply {
     if (version !== undefined && !/^[23]$/.test(version))
       throw new RedisError('NOPROTO unsupported protocol version')
-    for (let i = 0; i < args.length; ) {
+    for (let i = 0; i < args.length;) {
       const arg = args[i]!.toLowerCase()
       if (arg === 'auth' && i + 2 < args.length) this.#authenticate(args[(i += 3) - 2])
       else if (arg === 'setname' && i + 1 < args.length) this.#clientName = args[(i += 2) - 1]!

@@ -32,7 +32,7 @@ export class GroupFlush {
 
   /** Closes the database too, after the flushes that have begun. */
   async close(): Promise<void> {
-    for (let last: unknown; last !== this.#last; ) await (last = this.#last)
+    for (let last: unknown; last !== this.#last;) await (last = this.#last)
     this.#database.close()
     await this.#file?.close()
   }

@@ -141,7 +141,7 @@ export class KeptKeys {
     // Gives up on a database once its scan has wrapped twice without a hit, which covers one full pass.
     const emptyEnds = new Map(databases.map(database => [database, 0]))
     let freedBytes = 0
-    for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes; )
+    for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes;)
       for (const [database, ends] of emptyEnds) {
         const cursor = this.#cursors.get(database) ?? '0'
         const args = [

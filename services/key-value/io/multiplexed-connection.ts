@@ -83,7 +83,7 @@ export class MultiplexedConnection {
   }
 
   #read(chunk: Buffer): void {
-    for (let start = 0; start < chunk.length && !this.#isClosed; ) {
+    for (let start = 0; start < chunk.length && !this.#isClosed;) {
       const turn = this.#turns[this.#next]
       if (turn === undefined) {
         this.close()

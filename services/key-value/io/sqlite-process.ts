@@ -6,7 +6,6 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import semverLt from 'semver/functions/lt.js'
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { thisPlatform } from '../../../base/io/platform.ts'
@@ -88,9 +87,6 @@ export async function startSqlite({
   bytesMax,
   isReadOnly,
 }: ProcessOptions): Promise<SqlProcess> {
-  // An earlier node:sqlite cannot set limits.
-  if (semverLt(process.version, '24.15.0'))
-    throw new Fault('function/unavailable', `databases need Node.js 24.15 or newer, not ${process.version}`)
   nodeLibraries ??= prepareSandbox().catch(error => {
     nodeLibraries = undefined
     throw error

@@ -69,7 +69,7 @@ export async function verifyValueTable(database: DatabaseSync, isSmall: boolean)
     'SELECT * FROM value1 WHERE (site, key) > (?, ?) ORDER BY site, key LIMIT 1',
   )
   const nextSpace = database.prepare('SELECT * FROM value1 WHERE site > ? ORDER BY site, key LIMIT 1')
-  for (let row = nextSpace.get(''); row !== undefined; ) {
+  for (let row = nextSpace.get(''); row !== undefined;) {
     const space = `${checkValueRow(row)['site']}`
     await inSlice()
     if (!database.isOpen) return

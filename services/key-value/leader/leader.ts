@@ -270,7 +270,7 @@ export class Leader implements Leading {
     const healthyHome = this.#healthyHome(replies)
     const due = homeReturn.check(healthyHome, clock.now())
     const home = due === 'now' ? healthyHome : undefined
-    for (const former = this.#replica.members; await this.until(this.log.members!.index); ) {
+    for (const former = this.#replica.members; await this.until(this.log.members!.index);) {
       const { members } = this.#replica
       const { admitted } = edgesOf(space)
       const { unfit, add, remove } = nextStep({
@@ -373,10 +373,7 @@ export class Leader implements Leading {
 
   async #firstCaughtUp(peers: readonly string[], index: number): Promise<string | undefined> {
     const { clock } = this.#context
-    for (
-      const endAt = clock.now() + catchUpMs;
-      peers.length > 0 && clock.now() < endAt && !this.#hasEnded;
-    ) {
+    for (const endAt = clock.now() + catchUpMs; peers.length > 0 && clock.now() < endAt && !this.#hasEnded;) {
       const ready = peers.find(peer => this.#replica.hasCaughtUp(peer, index))
       if (ready !== undefined) return ready
       await pause(clock, pollMs)

@@ -132,7 +132,7 @@ export function* contentOf(log: StoreLog, to?: number): Generator<Uint8Array> {
 
 /** Yields the pieces of the changes that are complete within a range of entries. */
 export function* changesOf(log: StoreLog, from: number, to: number): Generator<Uint8Array> {
-  for (let index = from; index <= to; ) {
+  for (let index = from; index <= to;) {
     // A leader that died in the middle of a change has left pieces before the next epoch.
     let [end, next] = [index - 1, index]
     for (; next <= to && end < index + changesAtOnce; next++) {
@@ -146,7 +146,7 @@ export function* changesOf(log: StoreLog, from: number, to: number): Generator<U
 }
 
 function* entriesOf(log: StoreLog, from: number, to: number): Generator<Entry> {
-  for (let index = from; index <= to; ) {
+  for (let index = from; index <= to;) {
     const entries = log.read(index, to)
     if (entries.length === 0) return
     index += entries.length

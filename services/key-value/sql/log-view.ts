@@ -60,7 +60,7 @@ export class LogView {
   }
 
   async *#read(parts: Iterable<Uint8Array>, hasStart: () => boolean): AsyncGenerator<PageRecord[]> {
-    for (const batches = decodeRecords(parts); ; ) {
+    for (const batches = decodeRecords(parts); ;) {
       await inSlice()
       if (this.#isClosed() || !hasStart() || !continuesFrom(this.#log, this.end)) throw new LogMoved()
       const { done, value } = batches.next()

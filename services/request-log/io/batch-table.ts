@@ -54,7 +54,7 @@ export class BatchTable {
   *add(batches: Batch[], bytesMax: number): Work<void> {
     while (batches.length > 0) {
       inOneStep(this.database, () => {
-        for (let bytes = 0; bytes < stepBytes && batches.length > 0; ) bytes += this.#insert(batches.shift()!)
+        for (let bytes = 0; bytes < stepBytes && batches.length > 0;) bytes += this.#insert(batches.shift()!)
         while (this.#sizes.size > 0 && (this.#sql.used.get() as Row).bytes > bytesMax) this.#evict()
       })
       yield

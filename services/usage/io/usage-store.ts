@@ -111,7 +111,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
     for (const report of longReports) yield* report()
     const day = dayOf(now())
     // Sites that report meanwhile wait for the next time.
-    for (let left = unwritten.size; left > 0 && unwritten.size > 0; ) {
+    for (let left = unwritten.size; left > 0 && unwritten.size > 0;) {
       const sites = firstBatch(unwritten)
       left -= sites.length
       try {

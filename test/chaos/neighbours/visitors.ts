@@ -56,7 +56,7 @@ export async function atRate(
   action: (number: number) => void,
 ): Promise<void> {
   let at = performance.now()
-  for (let number = 0; !signal.aborted; ) {
+  for (let number = 0; !signal.aborted;) {
     at = Math.max(at, performance.now() - catchUpMsMax)
     for (; at <= performance.now(); at += 1000 / perS) action(number++)
     await delay(Math.max(pauseMsMin, at - performance.now()), signal)

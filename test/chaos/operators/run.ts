@@ -84,10 +84,7 @@ async function live(
     const drawn = drawFaults(names, random)
     // Visitors fill the caches of resolvers and edges first.
     await delay(10_000)
-    for (
-      const endsAt = performance.now() + spanMs;
-      performance.now() < endsAt && !faultsOver.signal.aborted;
-    )
+    for (const endsAt = performance.now() + spanMs; performance.now() < endsAt && !faultsOver.signal.aborted;)
       await rules.suffer([drawn.next().value, drawn.next().value], random)
     faultsOver.abort()
   }
