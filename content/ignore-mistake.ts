@@ -16,6 +16,12 @@ export function ignoreMistake(pattern: string): string | undefined {
   return what && `the pattern ${JSON.stringify(pattern.slice(0, 80))} ${what}`
 }
 
+/** Git takes a tab or a no-break space at the end for part of the name, but nobody sees it there. */
+export function withoutTrailingSpace(pattern: string): string {
+  const trimmed = pattern.trimEnd()
+  return trimmed.endsWith('\\') ? pattern : trimmed
+}
+
 /** Returns what a pattern with a mistake probably means. It only decides between a stop and a warning. */
 export function meantPatterns(pattern: string): string[] {
   const text = pattern.replace(/(^|\s)(#|\/\/\s).*|[\u200b"'“”‘’]/g, '').replaceAll('\\', '/')

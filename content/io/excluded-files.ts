@@ -10,7 +10,7 @@ import createIgnoreList from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, tooLarge, unreadable } from '../../base/io/file.ts'
-import { ignoreMistake } from '../ignore-mistake.ts'
+import { ignoreMistake, withoutTrailingSpace } from '../ignore-mistake.ts'
 
 export interface SelectionOptions {
   /** Includes names that begin with a dot. */
@@ -112,8 +112,7 @@ function createIgnoreCheck(patterns: readonly string[], ignoreText: string): (pa
   const ignore = createIgnoreList()
     .add(ignoredByDefault)
     .add(`!/${packageAssets}`)
-    .add(patterns)
-    .add(ignoreText)
+    .add([...patterns, ...ignoreText.split('\n')].map(withoutTrailingSpace))
   return path => ignore.ignores(path)
 }
 
