@@ -87,7 +87,10 @@ function tunnel(
     const fields = { ...headers, host: `${host}:${edge.httpPort}`, [localHostField]: headers.host }
     const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\r\n`)
     outgoing.off('error', tryNext).write(`${method} ${url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1')
-    pipeline(socket, outgoing, socket, () => {})
+    // Docker sends a body with its upgrades.
+    incoming.pipe(outgoing, { end: false })
+    pipeline(outgoing, socket, () => {})
+    incoming.once('end', () => pipeline(socket, outgoing, () => {}))
   })
 }
 

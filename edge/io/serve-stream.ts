@@ -23,7 +23,7 @@ export class StreamServer {
   readonly #server = http.createServer({
     keepAliveTimeout: keepAliveMs,
     maxHeaderSize: relayedHeadBytesMax,
-    // Node.js would not read the body of an upgrade. Such a request is answered as a plain one (RFC 9110 §7.8).
+    // An upgrade with a body is answered as a plain request (RFC 9110 §7.8).
     shouldUpgradeCallback: ({ headers }) =>
       headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0,
   })

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { request, type ServerResponse } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { BodyQueue } from '../io/body-queue.ts'
@@ -83,18 +84,10 @@ test('fields of the application arrive, even if their names resemble those of pr
 
 test('every upgrade passes, except to a protocol that carries further requests', async t => {
   const { url: origin, server } = await startOrigin(t, ({ headers }, to) => to.end(headers.upgrade ?? 'none'))
-  server.on('upgrade', ({ headers }, socket, first) => {
-    let received = `${first}`
-    const switchProtocol = (): void => {
-      if (received.length < Number(headers['content-length'] ?? 0))
-        return void socket.once('data', part => {
-          received += part
-          switchProtocol()
-        })
-      socket.write(`HTTP/1.1 101 OK\r\nConnection: upgrade\r\nUpgrade: ${headers.upgrade}\r\n\r\n`)
-      socket.once('data', (part: Buffer) => socket.end(`${received}${part}`))
-    }
-    switchProtocol()
+  server.on('upgrade', async (from, socket) => {
+    const received = await text(from)
+    socket.write(`HTTP/1.1 101 OK\r\nConnection: upgrade\r\nUpgrade: ${from.headers.upgrade}\r\n\r\n`)
+    socket.once('data', (part: Buffer) => socket.end(`${received}${part}`))
   })
   const { port, send } = await startEdge(t, { origin, settings: {} })
   for (const [method, upgrade, body, passed = upgrade] of [

@@ -56,7 +56,7 @@ export async function serveBindings(
     client.on('drain', () => response.emit('drain'))
     onRequest(
       request,
-      response.once('finish', () => client.destroySoon()),
+      response.once('finish', () => client.end(() => client.destroy())),
     )
   })
   // workerd adds no token to CONNECT. Without a sandbox, local programs can thus open what the guard allows.
