@@ -24,7 +24,7 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   readonly status: () => EdgeStatus
   /** Other clients get the `publicStatus`. */
   readonly seesDetails: SeesDetails
-  readonly visits: Omit<VisitsOptions, keyof UsageRouteOptions | 'now'>
+  readonly visits: Omit<VisitsOptions, keyof UsageRouteOptions>
   readonly isUnauthenticated: KeyCheck['isUnauthenticated']
   readonly viewOf: KeyCheck['viewOf']
   readonly isInView: TeamPrivacy['isInView']

@@ -9,13 +9,14 @@ import { serve } from '../../edge/serve-route.ts'
 import type { GrantCheck, Granted } from '../access/check-grant.ts'
 import type { SiteAccess } from '../access/site-access.ts'
 import { publisherApi, type UsageResponse } from '../publish/api/publisher.ts'
-import type { UsageReader } from './api/usage.ts'
+import { lastDays, type UsageReader } from './api/usage.ts'
 import type { UsageStore } from './io/usage-store.ts'
 
 export interface UsageRouteOptions {
   readonly access: Pick<SiteAccess, 'require'>
   readonly usage: UsageReader & Pick<UsageStore, 'readVisitors'>
   readonly trafficDetails: UsageReader & Pick<UsageStore, 'readInSteps'>
+  readonly now: () => number
   /** Resolves when the workers have reported what they have counted. */
   readonly collectUsage?: () => Promise<unknown>
   readonly geography?: EdgeGeography
@@ -62,7 +63,7 @@ export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck
           details.push({ day, service: 'traffic', unit, amount })
         }),
       )
-    const rows = rowsOf(usage, days).concat(details)
+    const rows = [...rowsOf(usage, days), ...withSummedWaits(details, lastDays(query.days, options.now()))]
     const visitors = days.flatMap(day => {
       const sketch = usage.readVisitors(day, params.name)
       return sketch === undefined ? [] : { day, sketch: Buffer.from(sketch).toString('base64') }
@@ -75,6 +76,21 @@ export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck
       ...(geography && geographyOf(geography, rows)),
     }
   })
+}
+
+/**
+ * A month of histograms for each country would not fit into a response. The first and last day stay apart, because the
+ * client's clock may show another date.
+ */
+function withSummedWaits(rows: UsageResponse['usage'], period: readonly string[]): UsageResponse['usage'] {
+  const inner = new Set(period.slice(1, -1))
+  const groups = Map.groupBy(rows, row =>
+    row.unit.startsWith('wait ') && inner.has(row.day) ? row.unit : row,
+  )
+  return Array.from(groups.values(), same => ({
+    ...same[0]!,
+    amount: same.reduce((sum, { amount }) => sum + amount, 0),
+  }))
 }
 
 /** Names only the countries of this site, because the others would tell where the visitors of other sites are. */

@@ -38,7 +38,6 @@ export interface VisitsOptions extends UsageRouteOptions {
   /** Without it, a version with encrypted rule files has only guarded pages. */
   readonly rules?: RuleCache
   readonly hasLocalSecret: SeesDetails
-  readonly now: () => number
 }
 
 const readMs = 2000

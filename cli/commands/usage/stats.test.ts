@@ -50,6 +50,7 @@ const honest: Routes = createUsageRoute(
     access: accessFor(() => [owner]),
     usage,
     trafficDetails: { days: () => [], read: () => [], *readInSteps() {} },
+    now: () => now,
   },
   createGrantCheck(
     {
