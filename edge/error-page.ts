@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { utf8 } from '../base/bytes.ts'
 import { printableText } from '../base/text/printable-text.ts'
-import { bytesResponse, type Field, type IngressResponse } from './semantics/message.ts'
+import { bytesResponse, type Field, type IngressResponse, isNamed } from './semantics/message.ts'
 
 export interface PageContent {
   readonly status: number
@@ -123,7 +123,9 @@ export function withRequestId(response: IngressResponse, id: string): IngressRes
     copy.write(idText(id), copy.length - pageEnd.length)
     body = copy
   }
-  return { ...response, body, fields: [...response.fields, ['X-Inxt-Request-Id', id]] }
+  // A function or origin may pass on the id of another request.
+  const fields = response.fields.filter(([name]) => !isNamed(name, 'x-inxt-request-id'))
+  return { ...response, body, fields: [...fields, ['X-Inxt-Request-Id', id]] }
 }
 
 export function escapeHtml(text: string): string {

@@ -8,6 +8,7 @@ import { probePath } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { failedStatuses, isEndlessType, pageFailures } from '../../base/pages/page-failure.ts'
+import { cacheResultOf } from '../cache/cache-result.ts'
 import { errorPage, withRequestId } from '../error-page.ts'
 import { isProbeResponse } from '../pipeline/page-probes.ts'
 import { hungStatus, leftStatus } from '../request-log.ts'
@@ -185,8 +186,11 @@ export class Exchange {
   /** Adds the id of the line in the log. Files and cache hits have none, because it would slow them down. */
   #identified(response: IngressResponse): IngressResponse {
     const trace = this.#trace
-    if ((response.failure ?? trace.origin ?? trace.id) === undefined || !this.#isLogged()) return response
-    return withRequestId(response, requestIdOf(trace))
+    const needsId =
+      (response.failure ?? trace.origin ?? trace.id) !== undefined ||
+      // A miss has no origin of its own if it has waited for the response to another request.
+      (trace.waitedMs !== undefined && cacheResultOf(response) === 'miss')
+    return needsId && this.#isLogged() ? withRequestId(response, requestIdOf(trace)) : response
   }
 
   #sentBytes(): number {
@@ -229,7 +233,7 @@ export class Exchange {
       const response = this.#context.ingress(request)
       if (!(response instanceof Promise)) return this.#checked(response, request)
       return response.then(
-        later => this.#timed(this.#checked(later, request)),
+        later => this.#checked(this.#timed(later), request),
         (error: unknown) => this.#timed(this.#serverError(error, request)),
       )
     } catch (error) {

@@ -134,7 +134,8 @@ export class TrafficCounter {
     let result = departure ? 'abandoned' : cacheResultOf(response)
     if (trace?.waitedMs !== undefined) {
       countWait(sums, trace.waitedMs)
-      countParts(details, client, trace, trace.origin !== undefined || result === 'function')
+      const hasOrigin = trace.origin !== undefined || result === 'function' || result === 'miss'
+      countParts(details, client, trace, hasOrigin)
       if (trace.waitedMs > slowMs) this.#add(details.slow, shortPath, trace.waitedMs)
     }
     if (result === 'edge' && isRefusal(response, trace)) {

@@ -404,6 +404,7 @@ describe('a site that is nothing but its origin', () => {
       to.writeHead(url === '/boom' ? 500 : 200, {
         'Cache-Control': 'max-age=3600',
         'Content-Type': 'video/mp4',
+        'X-Inxt-Request-Id': 'foreign',
       })
       // The delay is what the statistics must find. A busy machine only lengthens it.
       if (url!.startsWith('/report')) realClock.after(1100, () => to.end('late'))
@@ -429,6 +430,12 @@ describe('a site that is nothing but its origin', () => {
     })
     for (const path of ['/boom', '/boom']) await atAll(path)
     const [late] = await atAll('/report')
+    const ids = (await Promise.all([atAll('/report?both'), atAll('/report?both')]))
+      .flat()
+      .filter(({ headers }) => !`${headers['cache-status']}`.includes('; hit'))
+      .map(({ headers }) => `${headers['x-inxt-request-id']}`)
+    for (const id of ids) assert.match(id, /^[0-9a-f]{16}$/)
+    assert.equal(new Set(ids).size, ids.length, 'requests that share a response have their own ids')
 
     const text = outputOf(await run('stats', 'causes'))
     assert.match(
@@ -444,10 +451,8 @@ describe('a site that is nothing but its origin', () => {
     const search = ['logs', 'causes', '--requests', '--slower', '1000ms', '--path', '/rep*']
     const { requests } = await json(...search, '--edge', edges[0]!.address)
     const id = late!.headers['x-inxt-request-id']
-    assert.deepEqual(
-      requests.map((line: { id?: string }) => line.id),
-      [id],
-    )
+    assert.equal(requests[0].id, id)
+    for (const { edge } of requests) assert.equal(edge, edges[0]!.address)
     assert.match((await run(...search, '--edge', '192.0.2.1')).stderr, /not the address of an edge/)
   })
 
