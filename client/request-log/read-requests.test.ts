@@ -22,12 +22,12 @@ test('the answers of edges are added up, and every gap is named', () => {
     { address: 'c', answer: answerWith([], { isOn: false }) },
     failed,
   ]
-  const { total, requests, top, notes } = mergeRequests('shop', answers, 2)
+  const { total, requests, top, notes } = mergeRequests('shop', answers, { limit: 2 })
   assert.deepEqual([total, requests.map(({ edge, at }) => edge + at)], [3, ['b2', 'a3']])
   const command = 'inxt rule add shop block --address 192.0.2.7 --expires 1d'
   assert.deepEqual(top.clients, [{ value: '192.0.2.7', count: 3, command }])
   assert.match(notes.join('\n'), /sampled.*\n.* b .*1970.*\nc stores no.*\n.* e .*no connection$/)
-  assert.throws(() => mergeRequests('shop', [failed], 2), failed.answer)
+  assert.throws(() => mergeRequests('shop', [failed], { limit: 2 }), failed.answer)
 })
 
 test('a log that is older than the site is complete', () => {
@@ -35,7 +35,7 @@ test('a log that is older than the site is complete', () => {
     address: `${beginsAt}`,
     answer: answerWith([], { beginsAt }),
   }))
-  assert.match(mergeRequests('shop', answers, 1, 2000).notes.join('\n'), /^The log at 3000 .*$/)
+  assert.match(mergeRequests('shop', answers, { limit: 1 }, 2000).notes.join('\n'), /^The log at 3000 .*$/)
 })
 
 test('edges and smoke tests are listed without a suggested rule', () => {
@@ -43,12 +43,20 @@ test('edges and smoke tests are listed without a suggested rule', () => {
   const clients = ranking('203.0.113.1', '203.0.113.10')
   const agents = ranking('inxt-smoke-test', 'Greedy/1.0')
   const answer = answerWith([], { top: { clients, agents, paths: [] } })
-  const { top } = mergeRequests('shop', [{ address: '203.0.113.1', answer }], 1)
+  const { top } = mergeRequests('shop', [{ address: '203.0.113.1', answer }], { limit: 1 })
   for (const entries of [top.clients, top.agents])
     assert.deepEqual(
       entries.map(({ command }) => command !== undefined),
       [false, true],
     )
+})
+
+test('a search for slow requests or server errors suggests no rule against their visitors', () => {
+  const answers = [{ address: 'a', answer: answerWith([1], {}) }]
+  const suggests = [{ slowerThanMs: 500 }, { status: '5xx' }, { status: '404' }].map(
+    terms => mergeRequests('shop', answers, { ...terms, limit: 1 }).top.clients[0]!.command !== undefined,
+  )
+  assert.deepEqual(suggests, [false, false, true])
 })
 
 test('a suggested command passes on what a visitor sent as one word, or is left out', () => {

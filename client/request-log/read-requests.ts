@@ -106,7 +106,7 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
     const received = await Promise.all(answers)
     const beginsLate = received.some(answer => stateOf(answer).beginsAt !== undefined)
     const publishedAt = beginsLate ? await firstPublishedAt(request, name).catch(withoutFault) : undefined
-    const past = mergeRequests(name, received, terms.limit, publishedAt)
+    const past = mergeRequests(name, received, terms, publishedAt)
     await reportMissingEdges(request, past.edges.filter(hasFailed), [name])
     return past
   })
@@ -135,7 +135,7 @@ interface EdgeAnswer {
 export function mergeRequests(
   site: string,
   answers: readonly EdgeAnswer[],
-  limit: number,
+  { limit, status, slowerThanMs }: RequestQuery & { readonly limit: number },
   publishedAt = 0,
 ): PastRequests {
   const received = answers.flatMap(({ address, answer }) => (isFault(answer) ? [] : { address, ...answer }))
@@ -148,7 +148,12 @@ export function mergeRequests(
   const edges = answers
     .map(stateOf)
     .map(edge => ((edge.beginsAt ?? publishedAt) < publishedAt ? { ...edge, beginsAt: undefined } : edge))
-  const top = (kind: TopKind) => topOf(site, kind, summaries, edges)
+  // No rule should block the visitors who had to wait, or who got a server error.
+  const findsVictims = slowerThanMs !== undefined || status?.startsWith('5')
+  const top = (kind: TopKind) =>
+    topOf(site, kind, summaries, edges).map(entry =>
+      findsVictims ? { ...entry, command: undefined } : entry,
+    )
   return {
     site,
     total: summaries.reduce((sum, { total }) => sum + total, 0),
