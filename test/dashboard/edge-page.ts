@@ -236,6 +236,20 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await inspectWithPhone(owner, 'countries')
   })
 
+  test('shows the response times of a country, and ranks sites and servers by traffic', async () => {
+    const rowIn = (title: string, name: RegExp) =>
+      owner
+        .locator('section', { has: owner.getByRole('heading', { name: title }) })
+        .getByRole('row', { name })
+    await visit(owner, 'sites/shop/traffic')
+    await rowIn('Response times by country', /^DE \d+ [\d,]+ ms [\d,]+ ms/).waitFor()
+    await visit(owner, 'sites')
+    await click('Rank these sites by their traffic in 14 days')
+    await rowIn('Traffic by site', /^shop [1-9]/).waitFor()
+    await rowIn('Traffic by server', /^127\.0\.77\.2 [1-9]/).waitFor()
+    await inspectWithPhone(owner, 'traffic-ranking')
+  })
+
   test('changes a record after showing the difference', async () => {
     await visit(owner, 'sites/shop/domains')
     await confirm(owner, 'Add a domain', { Domain: 'example.test' }, 'Add')

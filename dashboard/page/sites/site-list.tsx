@@ -11,6 +11,7 @@ import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
 import { Empty, InTerminal, Loading, Message, Problem } from '../controls/states.tsx'
 import { countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
+import { TrafficRanking } from '../usage/traffic.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
 import { useOperation } from '../wallet/use-operation.tsx'
@@ -127,6 +128,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
           )
         })}
       </ul>
+      {traffic.result && <TrafficRanking sites={counted} days={days} />}
     </>
   )
 }

@@ -4,7 +4,12 @@ import { useState } from 'preact/hooks'
 import { sizeText } from '../../../base/bytes.ts'
 import { shareText } from '../../../base/text/share-text.ts'
 import type { RequestsBy, SiteStatistics, Traffic as Sums } from '../../../client/usage/site-statistics.ts'
-import { causeTables } from '../../../client/usage/statistics-tables.ts'
+import {
+  causeTables,
+  type StatisticsTable,
+  serverTable,
+  siteTable,
+} from '../../../client/usage/statistics-tables.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Shares } from '../controls/lists.tsx'
@@ -64,7 +69,7 @@ export function Traffic({ site: { name } }: SiteProps) {
         <>
           <Visitors statistics={traffic.result} />
           <Countries statistics={traffic.result} />
-          <Causes statistics={traffic.result} />
+          <Tables tables={causeTables(traffic.result, 10)} />
           <Breakdowns statistics={traffic.result} />
         </>
       )}
@@ -136,8 +141,24 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
   )
 }
 
-function Causes({ statistics }: { readonly statistics: SiteStatistics }) {
-  return causeTables(statistics, 10).map(([title, heads, rows, note]) => (
+/** Reads the details only on demand, because they are large. */
+export function TrafficRanking({ sites, days }: { readonly sites: string[]; readonly days: number }) {
+  const [isOpen, setOpen] = useState(false)
+  const input = isOpen ? { sites, days, details: true } : undefined
+  const ranking = useOperation('site.statistics', input, { signs: true })
+  return isOpen ? (
+    <Read of={ranking} what="traffic">
+      {all => <Tables tables={[siteTable(all), serverTable(all)]} />}
+    </Read>
+  ) : (
+    <button type="button" onClick={() => setOpen(true)}>
+      Rank these sites by their traffic in {days} days
+    </button>
+  )
+}
+
+function Tables({ tables }: { readonly tables: readonly StatisticsTable[] }) {
+  return tables.map(([title, heads, rows, note]) => (
     <Card key={title} class="wide" title={title} note={note}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboards scroll the table */}
       <div class="result" tabIndex={0}>
