@@ -1,5 +1,4 @@
-// The route at which an edge tells the others its time, and the work from which it has withdrawn. Also the
-// form of a past problem, which the history lists.
+// The form of a past problem, and the route at which an edge tells the others its time and its withdrawals.
 
 import * as v from 'valibot'
 import { defineRoutes } from '../../base/api/route.ts'

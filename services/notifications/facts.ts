@@ -5,6 +5,7 @@ import type { EdgeProblem } from '../../base/api/edge.ts'
 import type { TargetHealth } from '../health/api/health.ts'
 import {
   causesErrors,
+  effectText,
   failsAtOneEdge,
   isTroubled,
   subjectOfTarget,
@@ -12,6 +13,10 @@ import {
   targetText,
   targetTitle,
 } from '../health/api/target-text.ts'
+import type { Problems } from '../health/problems.ts'
+import type { Peers } from '../host.ts'
+import type { LiveEdge } from '../live-edges.ts'
+import type { PastProblem } from '../monitoring/api.ts'
 
 export interface Fact {
   readonly kind: string
@@ -143,4 +148,43 @@ export function targetFacts(all: readonly TargetHealth[], isComplete: boolean): 
       return { outcome: 'removed', what: `${title} was removed, or its check was changed` }
     },
   }
+}
+
+/** A fact for the history of problems, which also keeps short ones. */
+export type Sighting = Pick<PastProblem, 'key' | 'kind' | 'what' | 'edge' | 'site' | 'domain'>
+
+export function outage(edge: string, how: string): Sighting {
+  return { key: `edge ${edge}`, kind: 'edge', edge, what: `the edge ${edge} ${how}` }
+}
+
+/** Adds the serving edges to `met`. The others may be new, or unknown to an edge that has just started. */
+export function missingEdges(peers: Peers, problems: Problems, met: Set<string>): Sighting[] {
+  const longGone = problems.list().find(({ kind }) => kind === 'edge')?.subjects ?? []
+  return peers.registered().flatMap(({ peer, address }) => {
+    const isAnswering = (edge: LiveEdge): boolean => edge.peer === peer && !edge.isSilent
+    if (peers.live().some(isAnswering)) met.add(peer)
+    else if (peer !== peers.self && (met.has(peer) || longGone.includes(address))) {
+      const how = peers.members().some(isAnswering) ? 'runs, but is not fit to serve' : 'does not answer'
+      return outage(address, peers.departed().includes(peer) ? 'was stopped' : how)
+    }
+    return []
+  })
+}
+
+export function otherProblems(address: string, problems: Problems, targets: readonly TargetHealth[]) {
+  const ofEdge = problems.list().flatMap(({ kind, what, subjects = [] }): Sighting[] => {
+    if (['edge', 'errors', ...summaryKinds].includes(kind)) return []
+    const edge = edgeOf(kind, address)
+    const site = kind === 'pages' && subjects.length === 1 ? subjects[0] : undefined
+    return [{ key: `${keyOf({ kind, edge })} ${subjects[0] ?? ''}`, kind, edge, what, site }]
+  })
+  const ofTargets = targets.filter(isTroubled).map(target => {
+    const what = `${targetText(target)}. ${effectText(target).slice(0, -1)}`
+    return { key: targetTitle(target), kind: target.kind, what, site: target.site, domain: target.domain }
+  })
+  const explained = explainedSites(targets)
+  const ofSites = problems.siteFailures
+    .filter(({ site }) => !explained.includes(site))
+    .map(({ site, reason }) => ({ key: `errors ${site}`, kind: 'errors', site, what: `${site}: ${reason}` }))
+  return [...ofEdge, ...ofTargets, ...ofSites]
 }

@@ -7,14 +7,12 @@ import { unlessFault } from '../../base/fault.ts'
 import { withoutPaths } from '../../base/text/without-paths.ts'
 import { dayMs } from '../../base/time-units.ts'
 import { may } from '../../registry-contract/names/rights.ts'
-import { targetKinds } from '../health/api/health.ts'
-import { maySeeTarget } from '../health/io/health-routes.ts'
 import type { Problems } from '../health/problems.ts'
 import type { Targets } from '../health/targets.ts'
 import type { BaseHost } from '../host.ts'
 import { type PastProblem, pastProblem } from '../monitoring/api.ts'
 import type { Statements } from '../statement-table.ts'
-import { missingEdges, otherProblems, outage, type Sighting } from './present-problems.ts'
+import { missingEdges, otherProblems, outage, type Sighting } from './facts.ts'
 
 const lookMs = 5000
 /** Age at which an open row is written again, in case its edge never ends it. */
@@ -24,7 +22,7 @@ const flappingMs = 3_600_000
 const kindRowsMax = 2000
 const sightingsMax = 200
 /** Faults of servers that concern every site, and whose texts name none. */
-const sharedKinds = ['edge', 'route', 'link', 'slow', 'probes', 'ipv6', 'clock', 'disk', 'twin', 'changes']
+const sharedKinds = ['edge', 'route', 'link', 'slow', 'probes', 'ipv6', 'disk', 'twin', 'changes']
 
 const idOf = ({ key, seenBy, beganAt }: PastProblem): string => `${key} ${seenBy} ${beganAt}`
 const newestFirst = (a: PastProblem, b: PastProblem) => b.beganAt - a.beganAt || (idOf(a) < idOf(b) ? -1 : 1)
@@ -56,21 +54,19 @@ export async function openProblemHistory(host: BaseHost) {
 
   function begin(sighting: Sighting, beganAt: number): void {
     const open = { state: 'open', lastAt: host.date() } as const
-    const recent = own().filter(({ key, lastAt }) => key === sighting.key && lastAt > beganAt - flappingMs)
+    const isRecent = ({ lastAt }: PastProblem) => lastAt > beganAt - flappingMs && lastAt < open.lastAt
+    const recent = own().filter(row => row.key === sighting.key && isRecent(row))
     const [last] = recent.sort(newestFirst)
+    const what = sighting.what.slice(0, 500)
     // A crash must not count as one more planned stop.
-    if (
-      last &&
-      (recent.length >= 3 || last.times > 1) &&
-      (last.kind !== 'edge' || last.what === sighting.what)
-    )
-      put({ ...last, ...open, times: last.times + 1 })
-    else
-      put({ ...sighting, ...open, what: sighting.what.slice(0, 500), seenBy: [address], beganAt, times: 1 })
+    const isAlike = last !== undefined && (last.kind !== 'edge' || last.what === what)
+    if (isAlike && (recent.length >= 3 || last.times > 1)) put({ ...last, ...open, times: last.times + 1 })
+    else put({ ...sighting, ...open, what, seenBy: [address], beganAt, times: 1 })
   }
 
   /** A problem counts from its second look, so that a few lost packets leave no row. */
   function look(sightings: readonly Sighting[]): void {
+    if (!host.isClockRight()) return
     const [now, before] = [host.date(), since]
     const present = new Map(sightings.slice(0, sightingsMax).map(one => [one.key, one]))
     since = new Map([...present.keys()].map(key => [key, before.get(key) ?? now]))
@@ -88,12 +84,12 @@ export async function openProblemHistory(host: BaseHost) {
     /** Call it when the edge serves. `crashedAt` is the last sign of life of a run that was not stopped. */
     start(problems: Problems, targets: Targets, crashedAt?: number): void {
       const met = new Set<string>()
-      const turn = async (): Promise<void> =>
-        look([...missingEdges(host.peers, problems, met), ...otherProblems(address, problems, targets)])
+      const edges = () => missingEdges(host.peers, problems, met)
+      const others = () => otherProblems(address, problems, targets.list())
       if (crashedAt !== undefined) begin(outage(address, 'crashed or lost power'), Math.floor(crashedAt))
-      look(missingEdges(host.peers, problems, met))
+      look(edges())
       host.stack.defer(() => begin(outage(address, 'was stopped'), host.date()))
-      host.every(lookMs, 'noting problems', turn)
+      host.every(lookMs, 'noting problems', async () => look([...edges(), ...others()]))
     },
     /** Returns what `reader` may see, newest first. A `subject` leaves out the problems of other sites and domains. */
     list(reader: string, subject?: string): PastProblem[] {
@@ -110,10 +106,8 @@ export async function openProblemHistory(host: BaseHost) {
         if (!isShared && subject !== undefined && subject !== site && subject !== domain) return []
         if (isAdministrator) return row
         if (isShared) return hasSite ? { ...row, what: withoutPaths(row.what) } : []
-        const target = { kind: targetKinds.find(one => one === kind) ?? 'origin', site, domain }
-        return maySeeTarget({ network: sites, team }, reader, { ...target, isPrivate: kind === 'service' })
-          ? row
-          : []
+        // A service may have an access list, which viewers must not bypass.
+        return site && sites.may(reader, kind === 'service' ? 'services' : 'logs', site) ? row : []
       })
     },
   }
