@@ -15,6 +15,8 @@ import type { EdgeReport } from '../../client/edges/status.ts'
 import type { NetworkOptions } from '../../client/io/find-network.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { durationText } from '../../client/operations/duration-text.ts'
+import { recentProblems } from '../../client/team/history.ts'
+import { timelineOf } from '../../client/team/timeline.ts'
 import { expiryWarning } from '../../registry-contract/names/name-expiry.ts'
 import { edgeByOption } from '../edge-option.ts'
 import { promptFor } from '../open-chain.ts'
@@ -22,6 +24,7 @@ import { printVerdict } from '../print-checks.ts'
 import { markFailed } from '../standard-streams.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { printDelegation } from './network/delegation.ts'
+import { timeText } from './publish/publication-options.ts'
 
 interface StatusOptions extends NetworkOptions {
   json: boolean
@@ -40,6 +43,7 @@ export async function status(options: StatusOptions): Promise<void> {
   const chosen = chooseEdge(reports, options.edge)
   const isSplit = reports.some(({ status }) => status?.problems.some(({ kind }) => kind === 'split'))
   if (isSplit || reports.every(({ status }) => status === undefined)) markFailed()
+  const problems = await recentProblems(opened.chain, chosen?.edge)
   if (options.json) {
     const edges = reports.map(({ edge, status }) => ({
       ...edge,
@@ -47,13 +51,16 @@ export async function status(options: StatusOptions): Promise<void> {
       members: [],
       ...status,
     }))
-    return printJson({ verdict, rpc: withoutKeys(network.rpc), edges })
+    return printJson({ verdict, rpc: withoutKeys(network.rpc), edges, recentProblems: problems })
   }
   const terminal = createTerminal()
   printVerdict(terminal, verdict)
   if (hasFailed(verdict)) terminal.line(`  ${terminal.paint('dim', '`inxt doctor` says what to do.')}`)
   terminal.line()
   printEdges(terminal, reports)
+  if (problems.length > 0) terminal.line('\n  recent problems (`inxt network history` has 90 days):\n')
+  for (const { at, what } of timelineOf({ changes: [], problems }, timeText))
+    terminal.line(`  ${timeText(at)}  ${what}`)
   if (network.addresses?.builtIn === undefined)
     terminal.line(`\n  Ethereum endpoint: ${withoutKeys(network.rpc)}`)
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)

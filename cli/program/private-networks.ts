@@ -293,7 +293,7 @@ function addTeamCommands(network: Command): void {
     )
 
   example(withWallet(withJson(onNetwork(network.command('history')))), 'inxt network history mysite')
-    .description('list who changed what in a private network, newest first')
+    .description('list the changes and the problems of a private network, newest first')
     .argument('[subject]', 'a site, a domain, a member, a device or a key (default: everything)')
     .option('--limit <count>', 'number of changes', wholeNumber, 30)
     .action(async (subject, options) =>

@@ -1,8 +1,9 @@
-// Who changed what in a private network: the chain, the logs of domains, and what edges know about each site.
+// The history of a private network: the chain, the logs of domains, and what edges know about sites and problems.
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { authorOf, ChainHistory } from '../../registry-contract/built-in/io/describe-changes.ts'
 import { idOf } from '../../registry-contract/names/devices.ts'
 import { domainHash } from '../../registry-contract/names/domain-claims.ts'
@@ -10,6 +11,7 @@ import { childNode } from '../../registry-contract/names/label.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster, RosterEvent } from '../../registry-contract/names/roster.ts'
 import { activityRoot, allSites, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { PastProblem } from '../../services/monitoring/api.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { listDnsChanges, newestDnsChanges } from '../domains/list-domains.ts'
@@ -17,38 +19,26 @@ import { askInTurn } from '../edges/ask-in-turn.ts'
 import { reportIncomplete } from '../edges/incomplete-list.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { ruleHistory } from '../rules/rule-changes.ts'
 import { RuleEdges } from '../rules/rule-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-
-export interface HistoryEntry {
-  /** In ms since the epoch. For records and secrets, by the author's clock. */
-  readonly at: number
-  readonly account: string | undefined
-  /** `by` is the name of the member or key, and `what` continues the sentence. */
-  readonly by: string
-  readonly what: string
-  /** Set if the member acted on a linked device. */
-  readonly device?: { readonly id: string; readonly name: string }
-  /** Id of the invitation with which a member joined. */
-  readonly invitation?: string
-  /** Set for on-chain changes. */
-  readonly block?: number
-  /** Diff of a record change; lines begin with + or -. */
-  readonly difference?: readonly string[]
-}
+import { signsSilently } from '../wallet/signs-silently.ts'
+import { type HistoryEntry, merge } from './timeline.ts'
 
 export interface History {
   /** Newest first. */
   readonly changes: readonly HistoryEntry[]
+  /** The problems of the last 90 days that concern the caller, newest first. */
+  readonly problems: readonly PastProblem[]
   /** Descriptions of changes that could not be read. */
   readonly gaps: readonly string[]
 }
 
 /** `isCut` is false for a gap that the caller's rights explain. */
-type Part = History & { readonly isCut?: boolean }
+type Part = Omit<History, 'problems'> & Partial<History> & { readonly isCut?: boolean }
 
 const isOutage = ({ code }: Fault): boolean => /^(net|edge|chain)\//.test(code)
 
@@ -77,10 +67,10 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
   const history = await ChainHistory.open(chain.rpc, chain.addresses)
   const subjects = subject === undefined ? undefined : findSubjects(history, subject)
   const label = request.hasSecrets ? subjects?.label : undefined
-  const [onChain, ...parts] = await Promise.all([
+  const [onChain, ...parts]: [HistoryEntry[], ...Part[]] = await Promise.all([
     chainChanges(chain, history, subjects, limit),
     recordChanges(chain, history, subjects, limit),
-    ...(request.hasSecrets ? [activity(chain, history.team.people, request)] : []),
+    ...(request.hasSecrets ? [activity(chain, request, history.team.people)] : []),
     ...(label === undefined
       ? []
       : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
@@ -88,8 +78,10 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
   if (parts.some(({ isCut }) => isCut)) reportIncomplete(request, 'an edge did not send its changes')
   const others = parts.flatMap(({ changes }) => changes).sort((a, b) => b.at - a.at)
   const changes = merge(onChain, others).slice(0, limit)
+  const isAboutMember = subjects?.domains.length === 0 && subjects.label === undefined
   return {
     changes: changes.map(entry => withDevice(history.team.people, entry)),
+    problems: isAboutMember ? [] : parts.flatMap(({ problems = [] }) => problems),
     gaps: parts.flatMap(({ gaps }) => gaps),
   }
 }
@@ -97,16 +89,6 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
 function withDevice(roster: Roster, entry: HistoryEntry): HistoryEntry {
   const device = roster.devices.get(entry.account ?? '')
   return device ? { ...entry, device: { id: idOf(device.account), name: printableText(device.name) } } : entry
-}
-
-/** Blocks keep their order, even if the sequencer's clock was set back. Their time is in whole seconds. */
-function merge(onChain: readonly HistoryEntry[], others: readonly HistoryEntry[]): HistoryEntry[] {
-  const waiting = [...others]
-  const merged = onChain.flatMap(entry => {
-    const older = waiting.findIndex(({ at }) => at < entry.at)
-    return [...waiting.splice(0, older < 0 ? waiting.length : older), entry]
-  })
-  return [...merged, ...waiting]
 }
 
 function findSubjects({ team, claims }: ChainHistory, typed: string): Subjects {
@@ -190,28 +172,35 @@ async function recordChanges(
   }
 }
 
-/** Asks every edge, because a new entry may not have spread yet. */
-async function activity(chain: OpenChain, roster: Roster, { subject, limit }: HistoryRequest): Promise<Part> {
+/** Returns the last problems of a week, or none if the wallet would ask for a passphrase. */
+export async function recentProblems(chain: OpenChain | Fault, edge: NetworkEdge | undefined) {
+  if (isFault(chain) || !edge || !chain.addresses.builtIn || !(await signsSilently(chain))) return []
+  const { problems } = await activity(chain, { limit: 10 }, undefined, [edge])
+  return problems.filter(({ lastAt }) => lastAt > Date.now() - 7 * dayMs)
+}
+
+/** Asks every edge by default, because a new entry may not have spread yet. */
+async function activity(chain: OpenChain, query: HistoryRequest, roster?: Roster, asked?: NetworkEdge[]) {
+  const { subject, limit } = query
   const faults: Fault[] = []
   const noteGap = (error: unknown): undefined => {
     if (!isFault(error)) throw error
     faults.push(error)
   }
   const askAll = async () => {
-    const [wallet, edges] = await Promise.all([chain.openWallet(), edgesInRegistry(chain)])
+    const [wallet, edges] = await Promise.all([chain.openWallet(), asked ?? edgesInRegistry(chain)])
     const channel = await PrivateEdges.open(chain)
-    const terms = {
-      name: allSites,
-      root: activityRoot,
-      untilAt: Date.now() + grantMs,
-      holder: channel.holder,
-    }
+    const untilAt = Date.now() + grantMs
+    const terms = { name: allSites, root: activityRoot, untilAt, holder: channel.holder }
     const request = { query: { subject, limit }, authorization: await signedGrant(wallet, terms), timeoutMs }
     return await Promise.all(
       edges.map(edge => callEdge(channel.encrypted(edge), publisherApi.activity, request).catch(noteGap)),
     )
   }
-  const entries = (await askAll().catch(noteGap))?.flatMap(answer => answer?.entries ?? []) ?? []
+  const answers = (await askAll().catch(noteGap)) ?? []
+  const entries = answers.flatMap(answer => answer?.entries ?? [])
+  // Each edge merges the accounts of all, but one that is new or was away may lack some.
+  const [problems = []] = answers.map(answer => answer?.problems ?? []).sort((a, b) => b.length - a.length)
   const distinct = new Map(entries.map(entry => [`${entry.at} ${entry.by} ${entry.what}`, entry]))
   const changes = Array.from(distinct.values(), ({ at, by, what }) => ({
     at,
@@ -220,7 +209,7 @@ async function activity(chain: OpenChain, roster: Roster, { subject, limit }: Hi
     what: printableText(what),
   }))
   const gaps = faults.map(({ message }) => `previews, SQL, deletions and commands may be missing: ${message}`)
-  return { changes, gaps, isCut: faults.some(isOutage) }
+  return { changes, problems, gaps, isCut: faults.some(isOutage) }
 }
 
 /** Edges keep only the last change of each secret. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { HistoryEntry } from '../../../client/team/history.ts'
+import type { HistoryEntry } from '../../../client/team/timeline.ts'
 import { printHistory } from './history.ts'
 
 const changes: HistoryEntry[] = [

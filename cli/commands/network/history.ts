@@ -1,7 +1,7 @@
-// `inxt network history`: who changed what in a private network.
+// `inxt network history`: who changed what in a private network, and what went wrong.
 
-import type { HistoryEntry } from '../../../client/team/history.ts'
 import { listChanges } from '../../../client/team/team-requests.ts'
+import { type HistoryEntry, timelineOf } from '../../../client/team/timeline.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
@@ -17,7 +17,7 @@ export async function networkHistory(
   const history = await listChanges({ ...(await chainRequestFor(options)), subject, limit: options.limit })
   for (const gap of history.gaps) printWarning(gap)
   if (options.json) return printJson(history)
-  printHistory(createTerminal(), history.changes, options.limit)
+  printHistory(createTerminal(), timelineOf(history, timeText).slice(0, options.limit), options.limit)
 }
 
 export function printHistory(

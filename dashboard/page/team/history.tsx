@@ -1,6 +1,7 @@
-// Who changed what in a private network, the newest first.
+// Who changed what in a private network, and what went wrong, the newest first.
 
 import { useState } from 'preact/hooks'
+import { timelineOf } from '../../../client/team/timeline.ts'
 import { submitting } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
@@ -18,12 +19,13 @@ const shortened = (what: string): string => what.replace(/\bb[a-z2-7]{45,}$/, ve
 export function History() {
   const [{ subject, limit }, setView] = useState({ subject: '', limit: step })
   const history = useOperation('member.history', { subject: subject || undefined, limit }, { signs: true })
+  const changes = history.result ? timelineOf(history.result, timeText).slice(0, limit) : []
   const label = 'Site, domain, member, device'
   return (
     <>
       <Heading
         title="History"
-        note="Changes of members, keys, versions, domains and records. A site also lists its secrets."
+        note="Problems, and changes of members, keys, versions, domains and records. A site also lists its secrets."
       >
         <form
           onSubmit={submitting(values => setView({ subject: values['subject']?.trim() ?? '', limit: step }))}
@@ -34,7 +36,7 @@ export function History() {
       </Heading>
       <section aria-label="Changes">
         <Read of={history} what="changes">
-          {({ changes, gaps }) => (
+          {({ gaps }) => (
             <>
               <Warnings texts={gaps} />
               <Table class="rows" heads={['Time', 'Who', 'Change']} empty="Nothing was changed">
