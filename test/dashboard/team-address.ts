@@ -172,6 +172,27 @@ for (const count of [1, 3])
       await publish('two')
     })
 
+    test('the history shows that crash, and an open "Monitoring" shows the next one', async () => {
+      await visit(page, 'history')
+      await page.getByRole('cell', { name: /crashed or lost power/ }).waitFor()
+      await inspect('history')
+      if (count === 1) return
+      const other = network.edges.findLast(edge => !hasDashboard(edge))!
+      serving = network.edges.filter(edge => edge !== other)
+      await visit(page, 'monitoring')
+      const readAt = await page.getByText(/^Read at/).textContent()
+      const rows = page.getByRole('row').filter({ hasText: other.address })
+      await rows.getByText('Not scheduled').waitFor()
+      await network.kill(other)
+      await rows.getByText('Down', { exact: true }).waitFor()
+      await rows.getByText('Not reported').waitFor()
+      assert.notEqual(await page.getByText(/^Read at/).textContent(), readAt)
+      await network.restart(other)
+      serving = network.edges
+      await rows.getByText('Not scheduled').waitFor()
+      await rows.getByText('Down', { exact: true }).waitFor({ state: 'detached' })
+    })
+
     test('the colleague signs in another day, and in another browser with the key file', async () => {
       await page.close()
       page = await page.context().newPage()

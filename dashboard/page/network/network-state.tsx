@@ -7,6 +7,7 @@ import { useAnswer } from '../use-polling.tsx'
 import { type Rates, ratesBetween, type Sample } from './request-rates.ts'
 
 export interface NetworkState extends NetworkOverview {
+  readonly readAt: number
   /** Oldest first; `at` is in ms since the epoch. */
   readonly history: readonly { readonly at: number; readonly rates: Rates }[]
 }
@@ -36,7 +37,7 @@ export function useNetworkState(
     const added = before?.pollMs === pollMs ? [{ at: Date.now(), rates: ratesBetween(before, sample) }] : []
     const history = [...(before?.history ?? []), ...added].slice(-historyMax)
     last.current = { ...sample, history, pollMs }
-    return { ...overview, history }
+    return { ...overview, history, readAt: Date.now() }
   }, [overview])
   return { ...failure, network }
 }

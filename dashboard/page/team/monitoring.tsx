@@ -1,15 +1,18 @@
-// The backups of each server, and where the network reports its problems.
+// The state and the backups of each server, and where the network reports its problems.
 
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Field } from '../controls/fields.tsx'
-import { Heading, Table } from '../controls/layout.tsx'
+import { Card, Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Warnings } from '../controls/states.tsx'
-import { timeText } from '../format-text.ts'
+import { clockText, timeText } from '../format-text.ts'
+import { EdgeTable } from '../network/edge-table.tsx'
+import { useNetwork } from '../network/network-state.tsx'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { capitalized } from './role-fields.tsx'
 
+const repeatMs = 10_000
 const backupStates = {
   current: ['good', 'Current'],
   failing: ['bad', 'Failed or overdue'],
@@ -23,11 +26,15 @@ const purposes = {
 }
 
 export function Monitoring() {
+  const { edges, history, readAt } = useNetwork()
   const isAdministrator = useVisitor().visitor!.rights?.role === 'administrator'
   return (
     <>
       <Heading title="Monitoring" note={!isAdministrator && 'Only administrators see the notifications.'} />
       <div class="grid">
+        <Card class="wide" title="Edges" note={`Read at ${clockText(readAt)}. "History" has past problems.`}>
+          <EdgeTable edges={edges} rates={history.at(-1)?.rates ?? {}} selected={undefined} />
+        </Card>
         <Backups />
         {isAdministrator && <Notifications />}
       </div>
@@ -38,7 +45,7 @@ export function Monitoring() {
 function Backups() {
   const note = 'A backup contains the keys of its server, so the operator sets it up there.'
   return (
-    <ReadCard title="Backups" note={note} of={useOperation('backup.list', {})} what="backups">
+    <ReadCard title="Backups" note={note} of={useOperation('backup.list', {}, { repeatMs })} what="backups">
       {edges => (
         <Table class="rows" heads={['Server', 'State', 'Schedule', 'Last complete backup']}>
           {edges.map(({ edge, state, schedule }) => (
@@ -65,8 +72,9 @@ const warningsOf = ({ failures, silentEdges }: ResultOf<'notification.read'>): s
 ]
 
 function Notifications() {
+  const notifications = useOperation('notification.read', {}, { repeatMs })
   return (
-    <ReadCard title="Notifications" of={useOperation('notification.read', {})} what="notifications">
+    <ReadCard title="Notifications" of={notifications} what="notifications">
       {state => (
         <div class="stack">
           <Table class="rows" heads={['Receiver', 'Address', 'Actions']}>
