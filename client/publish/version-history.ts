@@ -121,7 +121,7 @@ export async function describeVersions(
   const lists = [kept, ...past.map(note => note.versions)]
   const versions = all.slice(0, countMax).map((version, i) => {
     const isThis = ({ root }: { root: string }): boolean => root === version.cid
-    const { root: _, ...source } = descriptionOf(all, i, lists) ?? { root: undefined }
+    const { root: _, ...source } = ownDescriptionOf(all, i, lists) ?? { root: undefined }
     const root = kept.find(isThis)?.root
     const isRollback = version.cid !== null && all.slice(i + 1).some(({ cid }) => cid === version.cid)
     const url = urlOf(root && versionHost(root, label, suffix))
@@ -141,10 +141,26 @@ export async function describeVersions(
 }
 
 /**
- * Returns what the publisher of `all[i]` has said. Lists describe files, so publications of the same files are paired
- * with their descriptions in order. Both arguments have the newest first.
+ * Returns what the publisher of `all[i]` has said. A rollback repeats an earlier description, so a message that may be
+ * a colleague's is left out. Both arguments have the newest first.
  */
-export function descriptionOf(
+export function ownDescriptionOf(
+  all: readonly Pick<SiteVersion, 'cid' | 'by'>[],
+  i: number,
+  lists: readonly (readonly NotedVersion[])[],
+): NotedVersion | undefined {
+  const entry = descriptionOf(all, i, lists)
+  if (entry === undefined) return undefined
+  const { message, ...withoutMessage } = entry
+  const mayHaveSaidIt = (k: number): boolean => (descriptionOf(all, k, lists) ?? entry).message === message
+  const isBorrowed = all.some(
+    ({ cid, by }, k) => k > i && cid === all[i]!.cid && by !== all[i]!.by && mayHaveSaidIt(k),
+  )
+  return isBorrowed ? withoutMessage : entry
+}
+
+/** Lists describe files, so publications of the same files are paired with their descriptions in order. */
+function descriptionOf(
   all: readonly Pick<SiteVersion, 'cid'>[],
   i: number,
   lists: readonly (readonly NotedVersion[])[],
