@@ -3,6 +3,8 @@
 // A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
 
 import type { FaultCode } from '../../base/fault.ts'
+import type { History } from '../../client/team/history.ts'
+import { until } from '../harness/processes.ts'
 import { backUp } from './actions.ts'
 import { clockFaults } from './clock-faults.ts'
 import { damageFaults } from './damage.ts'
@@ -29,6 +31,23 @@ export const faults: Steps = {
       return () => server.startEdge()
     }),
   ),
+  'kill that the history shows': alone(1, async soak => {
+    const server = soak.pick(soak.network.edges)!
+    const endsOfOutages = async (): Promise<number[]> => {
+      const { problems } = await soak.insist(() => soak.on<History>(server, 'network history --limit 1000'))
+      return problems.flatMap(one =>
+        one.key === `edge ${server.address}` && one.state === 'ended' ? one.lastAt : [],
+      )
+    }
+    const before = await endsOfOutages()
+    const end = soak.troubles.begin(away(server))
+    await server.stopEdge('SIGKILL')
+    await server.startEdge()
+    await server.untilReady()
+    const isListed = async () => (await endsOfOutages()).find(at => !before.includes(at))
+    await until(`the history shows the crash of ${server} (rule 14)`, 60_000, isListed)
+    end()
+  }),
   restart: forServer(1, (soak, server) =>
     suffer(soak, `the edge of ${server} stops`, away(server), async () => {
       await server.stopEdge('SIGTERM')

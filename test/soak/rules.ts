@@ -17,7 +17,7 @@ export const soakRules: RuleTexts = {
   11: 'A confirmed rule of a site applies at once, and no edge serves a protected page without its password.',
   12: 'The id on an error page finds its line in the request log, or the result says what is missing.',
   13: 'A removed server gets no new secret, and `inxt network replace-keys` ends the use of its TLS key.',
-  14: "The history shows a confirmed deletion without the object's key, or says that entries may be missing.",
+  14: 'The history shows a crash, and a confirmed deletion without its key, or says that entries may be missing.',
   15: 'A publication applies its migrations, and nothing repeats them after a restore.',
   16: 'A change that breaks a page fails and names the cause, while every edge serves what it did before.',
   17: 'The state of each origin and checked record is true. A failure and its end each send one message.',
