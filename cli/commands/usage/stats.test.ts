@@ -222,9 +222,9 @@ test('shows the edges of each country with shares and round trips, also beside a
     },
   ])
   const printed = (countMax: number): string => {
-    const stream = new PassThrough()
+    const stream = new PassThrough({ encoding: 'utf8' })
     printCountries(createTerminal(stream as never), found.countries, countMax)
-    return stripVTControlCharacters(String(stream.read()))
+    return stripVTControlCharacters(stream.read())
   }
   assert.deepEqual(printed(2).split('\n').slice(1, -1), [
     '  country  requests  edge       share  median round trip',
