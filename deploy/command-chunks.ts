@@ -31,6 +31,9 @@ const otherUses = {
   resolver: [entry, 'cli/commands/resolver/resolver.ts'],
 }
 
+/** An index of ethers leads to ENS and to typed data, which none of these uses needs. */
+const unused = /ethers.lib\.esm.hash.(?!index|id\.)/
+
 // Test inputs: cli/main.ts
 const pathOf = (source: string): string => join(import.meta.dirname, '..', source)
 
@@ -57,7 +60,7 @@ function findUses(graph: ChunkingContext): Map<string, string[]> {
       const module = graph.getModuleInfo(path)
       if (module === null)
         throw new Error(`The chunks of ${use} name ${path}, which the program does not import`)
-      for (const imported of module.importedIds) paths.add(imported)
+      for (const imported of module.importedIds) if (!unused.test(imported)) paths.add(imported)
       usesByModule.set(path, [...(usesByModule.get(path) ?? []), use])
     }
   }
