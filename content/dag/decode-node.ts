@@ -5,6 +5,7 @@
 // https://ipld.io/specs/codecs/dag-pb/spec/ ; UnixFS: https://specs.ipfs.tech/unixfs/
 
 import * as dagPb from '@ipld/dag-pb'
+import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -30,10 +31,15 @@ export type Node =
       blockSizes: readonly number[]
       sizeBytes: number
     }
-  | { kind: 'directory'; links: readonly Link[] }
-  /** The name of a link is the label of its slot, and then the name of an entry. A deeper shard has no name. */
-  | { kind: 'shard'; links: readonly Link[]; fanout: number }
+  | Folder
   | { kind: 'symlink'; links: readonly Link[]; target: string }
+
+/** The name of a shard's link is the label of its slot, and then the name of an entry. A deeper shard has no name. */
+type Folder = ({ kind: 'directory' } | { kind: 'shard'; fanout: number }) & {
+  links: readonly Link[]
+  /** Set if `links` is decoded on each use. */
+  find?: (key: string) => Link | undefined
+}
 
 const noLinks: readonly Link[] = []
 /** PATH_MAX of Linux. */
@@ -65,18 +71,19 @@ export type Decoder = typeof decodeNode & {
   blockOf(cid: string): Uint8Array | undefined
 }
 
-/** Approximate memory of one link. */
-const linkBytes = 400
+/** Approximate memory of one link, and of its place in an index without its name. */
+const linkBytes = { decoded: 700, indexed: 60 }
+/** A larger folder is cached as its block with an index. */
+const decodedLinksMax = 64
 
 /**
  * `decodeNode` with a cache of directories and of the inner nodes of files. Nearly every request passes one, and
  * decoding takes six times as long as the rest of a path lookup.
  */
 export function createDecoder(options: { bytesMax: number }): Decoder {
-  const cache = createSieve<{ readonly node: Node; readonly bytes: Uint8Array }>({
+  const cache = createSieve<{ readonly node: Node; readonly bytes: Uint8Array; readonly heldBytes: number }>({
     bytesMax: options.bytesMax,
-    // Links are views of their block.
-    bytesOf: ({ node, bytes }) => Math.max(bytes.length, linkBytes * node.links.length),
+    bytesOf: ({ heldBytes }) => heldBytes,
   })
   const decode: typeof decodeNode = (cid, bytes) => {
     if (cid.code === rawCodec) return decodeNode(cid, bytes)
@@ -84,10 +91,51 @@ export function createDecoder(options: { bytesMax: number }): Decoder {
     const cached = cache.get(key)
     if (cached !== undefined) return cached.node
     const node = decodeNode(cid, bytes)
-    if (node.kind === 'directory' || node.links.length > 0) cache.set(key, { node, bytes })
+    const count = node.links.length
+    if ((node.kind === 'directory' || node.kind === 'shard') && count > decodedLinksMax) {
+      const heldBytes = 1.5 * bytes.length + linkBytes.indexed * count
+      cache.set(key, { node: indexed(node, bytes), bytes, heldBytes })
+    } else if (node.kind === 'directory' || count > 0) {
+      // Links are views of their block.
+      cache.set(key, { node, bytes, heldBytes: Math.max(bytes.length, linkBytes.decoded * count) })
+    }
     return node
   }
   return Object.assign(decode, { blockOf: (key: string) => cache.get(key)?.bytes })
+}
+
+/** Returns the first link with this name, or in a shard with this label. */
+export function findLink(folder: Folder, key: string): Link | undefined {
+  return folder.find ? folder.find(key) : folder.links.find(link => keyOf(folder, link) === key)
+}
+
+const keyOf = (folder: Folder, { name }: Link): string =>
+  folder.kind === 'shard' ? name.slice(0, labelLength(folder.fanout)) : name
+
+/** Keeps the place of each link in the block. The field of one link is a valid node by itself. */
+function indexed(folder: Folder, bytes: Uint8Array): Folder {
+  const linkAt = (start: number) => decodeDagPb(bytes.subarray(start, fieldEnd(bytes, start))).links[0]
+  const starts = new Map<string, number>()
+  // The data of a node may precede its links.
+  let start = linkAt(0) === undefined ? fieldEnd(bytes, 0) : 0
+  for (const link of folder.links) {
+    starts.getOrInsert(keyOf(folder, link), start)
+    start = fieldEnd(bytes, start)
+  }
+  return {
+    ...folder,
+    get links() {
+      return decodeDagPb(bytes).links
+    },
+    find: key => (starts.has(key) ? linkAt(starts.get(key)!) : undefined),
+  }
+}
+
+/** Each field of a valid node has a tag, a length and that many bytes. */
+function fieldEnd(bytes: Uint8Array, start: number): number {
+  const lengthAt = start + varint.decode(bytes, start)[1]
+  const [length, lengthBytes] = varint.decode(bytes, lengthAt)
+  return lengthAt + lengthBytes + length
 }
 
 /** The links of a block; none for raw blocks. Throws as `decodeNode`. */

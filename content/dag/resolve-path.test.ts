@@ -5,8 +5,8 @@ import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { blockOf } from './block.ts'
 import { buildDirectory } from './build-dag.ts'
-import { cidOf, formatCid, rawCodec } from './cid.ts'
-import { createDecoder, decodeNode, encodeNode } from './decode-node.ts'
+import { cidOf, dagPbCodec, formatCid, rawCodec } from './cid.ts'
+import { createDecoder, decodeNode, encodeNode, findLink } from './decode-node.ts'
 import { listDirectory } from './list-directory.ts'
 import { type Decode, resolvePath, resolvePathNow } from './resolve-path.ts'
 import { murmurCode, shardFanout } from './sharded-directory.ts'
@@ -79,6 +79,40 @@ describe('paths', () => {
       const [first, second] = [decode(cid, bytes), decode(cid, bytes)]
       assert.equal(first === second, kind === 'directory' || links.length > 0)
       assert.deepEqual(first, decodeNode(cid, bytes))
+    }
+  })
+
+  test('large directories and shards stay in a small cache, and each name is found there', async () => {
+    for (const names of [manyNames.slice(0, 2000), manyNames]) {
+      const { root, get } = await buildFixture(Object.fromEntries(names.map(name => [name, name])))
+      const decode = createDecoder({ bytesMax: names === manyNames ? 5_000_000 : 2_000_000 })
+      const node = decode(root, await get(root))
+      assert.equal(node.kind, names === manyNames ? 'shard' : 'directory')
+      for (const name of names) {
+        const found = await resolvePath(get, root, name, decode)
+        assert.equal(found.kind === 'file' && formatCid(found.cid), formatCid(cidOf(rawCodec, utf8(name))))
+      }
+      assert.equal((await resolvePath(get, root, 'absent', decode)).kind, 'missing')
+      assert.notEqual(decode.blockOf(formatCid(root)), undefined)
+      assert.deepEqual(decode(root, await get(root)).links, node.links)
+    }
+  })
+
+  test('a cached directory may begin with its data, and the first of two equal names counts', async () => {
+    const links = Array.from({ length: 200 }, (_, i) => ({
+      name: `ä${i >> 1}`,
+      cid: cidOf(rawCodec, utf8(`${i}`)),
+      totalBytes: 1,
+    }))
+    const { bytes } = encodeNode({ kind: 'directory', data: new Uint8Array(0), blockSizes: [] }, links)
+    const dataBytes = 4
+    const dataFirst = Uint8Array.from([...bytes.subarray(-dataBytes), ...bytes.subarray(0, -dataBytes)])
+    for (const block of [blockOf(dagPbCodec, bytes), blockOf(dagPbCodec, dataFirst)]) {
+      const decode = createDecoder({ bytesMax: 1_000_000 })
+      for (const [i, { name }] of links.entries()) {
+        const node = decode(block.cid, block.bytes)
+        assert.ok(node.kind === 'directory' && findLink(node, name)?.cid.equals(links[i - (i % 2)]!.cid))
+      }
     }
   })
 

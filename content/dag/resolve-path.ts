@@ -7,7 +7,7 @@ import { posix } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { inlineBytes } from './cid.ts'
-import { decodeNode, deeperShard, type Link, type Node } from './decode-node.ts'
+import { decodeNode, deeperShard, findLink, type Link, type Node } from './decode-node.ts'
 import { readFile } from './read-file.ts'
 import { slotLabels } from './sharded-directory.ts'
 
@@ -167,27 +167,16 @@ function* open(decode: Decode, cid: CID, rest: string | undefined): PathWalk<Nod
 
 /** The link with this name in a directory or in the root of a sharded directory. */
 function* entry(decode: Decode, node: Node, name: string): PathWalk<Link | undefined> {
-  if (node.kind === 'directory') return linkNamed(node.links, name)
+  if (node.kind === 'directory') return findLink(node, name)
   if (node.kind !== 'shard') return undefined
   const { fanout } = node
   for (const label of slotLabels(name, fanout)) {
-    const link: Link | undefined = node.links.find(({ name }) => name.startsWith(label))
+    const link: Link | undefined = findLink(node, label)
     if (link === undefined) return undefined
     if (link.name.length > label.length) return link.name === label + name ? link : undefined
     node = deeperShard(yield* open(decode, link.cid, undefined), fanout)
   }
   return undefined
-}
-
-/** Larger directories get an index, which lasts while a decoder caches them. */
-const searchedLinksMax = 32
-const indexes = new WeakMap<readonly Link[], ReadonlyMap<string, Link>>()
-
-/** Returns the first match if names are duplicated. */
-function linkNamed(links: readonly Link[], name: string): Link | undefined {
-  if (links.length <= searchedLinksMax) return links.find(link => link.name === name)
-  if (!indexes.has(links)) indexes.set(links, new Map(links.toReversed().map(link => [link.name, link])))
-  return indexes.get(links)!.get(name)
 }
 
 function segmentsOf(path: string): string[] {

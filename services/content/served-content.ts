@@ -18,8 +18,8 @@ import type { Source } from '../../content/store/local-blocks.ts'
 import type { Content, Resolved } from '../../edge/dependencies.ts'
 import { ImmediateReads, parseRoot } from './immediate-reads.ts'
 
-/** Decoded directories with 20,000 entries fit into this memory. */
-const directoryBytesMax = 8 * 1024 * 1024
+/** Enough for 100,000 entries in directories of 500, or 20,000 in small ones. */
+const directoryBytesMax = 16 * 1024 * 1024
 /** Number of files whose source is remembered after their first block arrived during path resolution. */
 const arrivalsMax = 1000
 
