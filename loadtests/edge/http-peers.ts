@@ -64,7 +64,7 @@ function nginx({ folder, address, origin, certificate }: PeerSetup): ServerComma
     proxy_http_version 1.1; proxy_set_header Connection ''; proxy_set_header X-Forwarded-For $remote_addr;
     upstream origin { server ${origin}; keepalive 256; keepalive_requests 1000000000; }
     server { ${listen}; server_name ~^shop-\\d*(?<version>\\d)\\.; root ${folder}/sites/version-$version; }
-    server { ${listen}; server_name ~^(?<site>images|archive|film)\\.; root ${folder}/sites/$site; }
+    server { ${listen}; server_name ~^(?<site>images|archive|thumbnails|film|video)\\.; root ${folder}/sites/$site; }
     server { ${listen}; server_name texts.inxt; root ${folder}/sites/texts.br; brotli_static on; }
     server { ${listen}; server_name application.inxt function.inxt;
       location /api/ { proxy_pass http://origin; }

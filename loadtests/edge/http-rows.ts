@@ -6,17 +6,18 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
-import { seededRandom, shuffle } from '../../base/random.ts'
+import { integerBelow, seededRandom, shuffle } from '../../base/random.ts'
 import { stopProcess } from '../../test/harness/processes.ts'
 import type { BrowserLoad } from './browser-client.ts'
 import { originOf, startPeers, type Target } from './http-peers.ts'
 import { balancerAddress, type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
-import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
+import { writeFilm, writeImages, writeTexts, zipfSequence } from './site-files.ts'
 import { measuredRules } from './site-rules.ts'
 
 /** Versions shared by the names of the row `sites`. Few, because a publication takes a second. */
 const versionCount = 10
+const videoMib = 512
 
 type Drive = Contender['drive']
 
@@ -31,6 +32,11 @@ export class HttpRows {
 
   rows(): Row[] {
     const images = () => this.#site('images', folder => writeImages(folder, 4000, this.#random))
+    const film = () => this.#site('film', folder => writeFilm(folder, 1024))
+    const thumbnails = () =>
+      this.#site('thumbnails', folder =>
+        writeImages(folder, 20_000, this.#random, random => 1000 + integerBelow(random, 3000)),
+      )
     const texts = () => this.#texts()
     const items = Array.from({ length: 4000 }, (_, i) => `/api/items/${i}?page=${i % 7}`)
     return [
@@ -64,6 +70,20 @@ export class HttpRows {
         const paths = await this.#site('archive', folder => writeImages(folder, 16_000, this.#random))
         return this.#h2load(at, 'archive', paths)
       }),
+      this.#afterStart(
+        this.#row(
+          'cold',
+          '20,000 files of 1 to 4 kB, each once, as the first load after a start',
+          async at => {
+            const paths = shuffle(this.#random, await thumbnails())
+            return () => this.#requestOnce(at, 'thumbnails', paths)
+          },
+        ),
+      ),
+      this.#row('ranges', 'ranges of 1 MiB at random places of a video of 512 MiB', at =>
+        this.#ranges(at, 1024),
+      ),
+      this.#row('short-ranges', 'the same with 16 KiB', at => this.#ranges(at, 16)),
       this.#row('browser', 'text with br; header fields and cookies of a browser', async at =>
         this.#browser(
           at,
@@ -107,6 +127,7 @@ export class HttpRows {
         'the 4,000 files from the cache of an origin',
         async at => {
           await this.#application()
+          // The first round would leave most rare files out of the cache.
           await this.#requestOnce(at, 'application', await images())
           return this.#h2load(at, 'application', await images())
         },
@@ -129,11 +150,11 @@ export class HttpRows {
         return this.#repeated(() => h2load(at, ['-c100', '-n100', this.#url('texts', page!)]))
       }),
       this.#row('gigabyte', 'a file of 1 GB, HTTP/2', async at => {
-        const url = this.#url('film', await this.#site('film', writeGigabyte))
+        const url = this.#url('film', await film())
         return this.#repeated(() => h2load(at, ['-n1', url]))
       }),
       this.#row('plain', 'the same over HTTP/1.1 without TLS', async ({ address }) => {
-        const url = `http://film.${this.#network.suffix}:${ports.http}${await this.#site('film', writeGigabyte)}`
+        const url = `http://film.${this.#network.suffix}:${ports.http}${await film()}`
         const words = ['-c', '1', 'curl', '-sf', '-o', '/dev/null', '--connect-to', `::${address}:`, url]
         return this.#repeated(() => run('taskset', words).then(() => 1))
       }),
@@ -258,11 +279,16 @@ export class HttpRows {
     })
   }
 
-  /** The first round would leave most rare files out of the cache. */
-  async #requestOnce(at: Target, site: string, paths: readonly string[]): Promise<void> {
+  async #ranges(at: Target, lengthKib: number): Promise<Drive> {
+    const path = await this.#site('video', folder => writeFilm(folder, videoMib))
+    const ranges = { lengthBytes: 1024 * lengthKib, fileBytes: 1024 * 1024 * videoMib }
+    return this.#browser(at, [[this.#host('video'), path]], { ranges })
+  }
+
+  async #requestOnce(at: Target, site: string, paths: readonly string[]): Promise<number> {
     const file = join(this.#network.folder, 'urls')
     writeFileSync(file, paths.map(path => this.#url(site, path)).join('\n'))
-    await h2load(at, ['-m10', `-n${paths.length}`, '-i', file])
+    return h2load(at, ['-m10', `-n${paths.length}`, '-i', file])
   }
 
   /** All connections of one h2load request the same sequence, so each connection has a process of its own. */
@@ -286,7 +312,7 @@ export class HttpRows {
   #browser(
     at: Target,
     urls: BrowserLoad['requests'],
-    options: Pick<BrowserLoad, 'revalidates' | 'balancer'> = {},
+    options: Pick<BrowserLoad, 'revalidates' | 'balancer' | 'ranges'> = {},
   ): Drive {
     const program = ['-c', '1', process.execPath, join(import.meta.dirname, 'browser-client.ts')]
     const client = spawn('taskset', program, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })

@@ -35,10 +35,10 @@ function write(folder: string, path: string, bytes: Uint8Array | string): string
 }
 
 /** Writes a start page and `count` files that cannot be compressed. Returns the paths of the latter. */
-export function writeImages(folder: string, count: number, random: Random): string[] {
+export function writeImages(folder: string, count: number, random: Random, sizeOf = sizeFrom): string[] {
   write(folder, '/index.html', '<!doctype html>\n<title>Images</title>\n')
   return Array.from({ length: count }, (_, i) =>
-    write(folder, `/media/${i % 40}/photo-${i}.jpg`, randomBytes(sizeFrom(random))),
+    write(folder, `/media/${i % 40}/photo-${i}.jpg`, randomBytes(sizeOf(random))),
   )
 }
 
@@ -55,8 +55,8 @@ export function writeTexts(folder: string, copies: string, count: number, random
   })
 }
 
-export function writeGigabyte(folder: string): string {
+export function writeFilm(folder: string, sizeMib: number): string {
   write(folder, '/index.html', '<!doctype html>\n<title>Film</title>\n')
-  for (let i = 0; i < 64; i++) appendFileSync(join(folder, 'film.mp4'), randomBytes(16 * 1024 * 1024))
+  for (let i = 0; i < sizeMib; i++) appendFileSync(join(folder, 'film.mp4'), randomBytes(1024 * 1024))
   return '/film.mp4'
 }
