@@ -408,6 +408,22 @@ describe('the certificate manager', () => {
     assert.deepEqual(tried.toSorted(), [...hosts, ...hosts].sort())
   })
 
+  test('a steady flow of new hosts does not keep a renewal waiting until the certificate expires', async () => {
+    const { certificates, served, ordered, pass } = world({ ordersPerHourMax: 5 })
+    await certificates.find('a.example')
+    const ordersAfter = async (days: number): Promise<number> => {
+      pass(days * dayMs)
+      for (const host of hostNames(4).map(name => `${days}.${name}`)) {
+        served.add(host)
+        await certificates.find(host)
+      }
+      certificates.reconcile()
+      await settled()
+      return ordered.filter(host => host === 'a.example').length
+    }
+    assert.deepEqual([await ordersAfter(70), await ordersAfter(10)], [1, 2])
+  })
+
   test('the hosts of partners leave half of the hourly orders to the own ones', async () => {
     const { certificates, served, ordered } = world({
       ordersPerHourMax: 4,

@@ -255,6 +255,8 @@ export class CertificateManager implements Certificates {
     const { certificate, renewAt, wantedAt, failedOrders, retryAt, running } = managed
     if (running !== undefined || nextAttemptAt(managed) > now()) return false
     if (certificate === undefined && wantedAt > now() - wantedMs) return true
+    // A renewal lets visitors go first for only half of its time, because their orders may never end.
+    if (certificate !== undefined && (renewAt + certificate.notAfter) / 2 <= date()) return true
     if (this.#ordersOfLastHour() >= backgroundShare * ordersPerHourMax) return false
     if (certificate !== undefined) return renewAt <= date()
     return this.#ahead.has(host) && (failedOrders === 0 || retryAt + aheadRetryMs <= now())
