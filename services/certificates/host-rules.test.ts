@@ -67,3 +67,14 @@ test('a domain gets 25 certificates ahead, and a wildcard stands for the hosts b
     '*.example.com',
   ])
 })
+
+test('domains below one registered domain share its 25 certificates, and their `www` comes last', () => {
+  const announces = (host: string): boolean => !host.startsWith('*.')
+  const domains = { labelOf: () => 'blog', announces, showsSite: announces, hostsBelow: () => [] }
+  const namesBelow = (parent: string) => Array.from({ length: 40 }, (_, i) => `shop${i}.${parent}`)
+  const certificatesBelow = (parent: string): string[] =>
+    rulesWith({ domains }).certificatesFor(namesBelow(parent).flatMap(name => [name, `www.${name}`]))
+  for (const parent of ['agency.com', 'agency.de', 'agency.co.uk'])
+    assert.deepEqual(certificatesBelow(parent), namesBelow(parent).slice(0, 25))
+  for (const parent of ['com', 'co.uk', 'com.au']) assert.equal(certificatesBelow(parent).length, 80)
+})

@@ -65,10 +65,12 @@ export class HostRules {
     return label !== undefined && this.#options.hasContent(label)
   }
 
-  /** Returns the certificates to order ahead for a domain's hosts. Half of the weekly limit is left to visitors. */
+  /** Returns the certificates to order ahead for the hosts. Half of each weekly limit is left to visitors. */
   certificatesFor(hosts: readonly string[]): string[] {
     const names = hosts.flatMap(host => [wildcardFor(host), host].find(one => this.hasCertificate(one)) ?? [])
-    return [...new Set(names)].slice(0, weeklyCertificatesMax / 2)
+    const byDepth = [...new Set(names)].sort((a, b) => a.split('.').length - b.split('.').length)
+    const groups = Map.groupBy(byDepth, registeredDomainOf).values()
+    return [...groups].flatMap(group => group.slice(0, weeklyCertificatesMax / 2))
   }
 
   /** Whether `edge` may order the certificate, answer its challenges and get its key. */
@@ -114,4 +116,13 @@ export class HostRules {
   #hostsAt(parent: string): readonly string[] {
     return [parent, ...this.#options.domains.hostsBelow(parent)]
   }
+}
+
+/**
+ * Estimates the domain by which authorities count, such as `example.com` or `example.co.uk`. If it is too short, more
+ * hosts merely wait for their first visitor.
+ */
+function registeredDomainOf(host: string): string {
+  const labelCount = /\.[a-z]{2,3}\.[a-z]{2}$/.test(host) ? 3 : 2
+  return host.split('.').slice(-labelCount).join('.')
 }

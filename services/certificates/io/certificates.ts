@@ -268,8 +268,8 @@ async function openAuthority(
     isExpected,
     partners,
   })
-  const awaitedOf = (domain: string): string[] =>
-    rules.certificatesFor(domains.delegatedHostsOf(domain)).filter(host => !manager.holds(host))
+  const awaitedOf = (names: readonly string[]): string[] =>
+    rules.certificatesFor(names.flatMap(domains.delegatedHostsOf)).filter(host => !manager.holds(host))
   let isCopying: (() => boolean) | undefined
   let offer: ReturnType<typeof openCertificateOffers> | undefined
   const manager: CertificateManager = await issuer.account.manage({
@@ -277,10 +277,11 @@ async function openAuthority(
     isOfPartner: host => partners?.isMirrored(host) === true,
     obtain: (host, old, begin) => issuer.obtain(host, old, begin),
     // On an open network, strangers choose the hosts, and could use up the orders of this edge.
-    hostsToOrderAhead: () =>
-      (isCopying?.() === false && !lacksZones() ? domains.confirmed() : [])
-        .flatMap(({ claim }) => awaitedOf(claim.name))
-        .filter(host => !isPending(host) && issuer.rankedPeers(host)[0] === overlay.peer),
+    hostsToOrderAhead() {
+      if (isCopying?.() !== false || lacksZones()) return []
+      const awaited = awaitedOf(domains.confirmed().map(({ claim }) => claim.name))
+      return awaited.filter(host => !isPending(host) && issuer.rankedPeers(host)[0] === overlay.peer)
+    },
     isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
     hasLostEdge: host => issuer.hasLostEdge(host),
     challenge: host => issuer.tlsChallenge(host),
@@ -304,7 +305,7 @@ async function openAuthority(
   const isNew = !network.registered().some(({ peer }) => peer === overlay.peer)
   if (isPrivate) {
     isCopying = copyFirstCertificates(context, network, { hostsFor, adopt, lacksZones })
-    domains.readAwaitedHostsFrom(awaitedOf)
+    domains.readAwaitedHostsFrom(domain => awaitedOf([domain]))
     let cancelCheck: (() => void) | undefined
     const checkSoon = (): void => {
       cancelCheck ??= realClock.after(aheadDelayMs, () => {
