@@ -26,7 +26,8 @@ Version: ${version.replace('-', '~')}
 Architecture: ${architecture}
 Maintainer: The INXT authors
 Installed-Size: ${Number.parseInt(execFileSync('du', ['-sk', root], { encoding: 'utf8' }), 10)}
-Depends: libatomic1, libc6 (>= 2.28), libstdc++6, bubblewrap, ca-certificates, iproute2, passwd, redis-tools | valkey-tools
+Depends: libatomic1, libc6 (>= 2.28), libstdc++6, bubblewrap, ca-certificates, iproute2, passwd,
+ redis-tools | valkey-tools
 Section: net
 Priority: optional
 Description: decentralised DNS and CDN edge network
