@@ -108,6 +108,8 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
     add(process, { type, data }) {
       if (type === 'test:pass' || type === 'test:fail') addResult(process, data)
       else if (type === 'test:stdout' || type === 'test:stderr') write(data.message)
+      // Only such a diagnostic says why a process failed after its tests had passed.
+      else if (type === 'test:diagnostic' && data.message.startsWith('Error: ')) write(`${data.message}\n`)
       else if (type === 'test:diagnostic' && data.message.startsWith(cpuPrefix)) {
         const file = current.get(process)
         if (file !== undefined) file.cpuMs = Number(data.message.slice(cpuPrefix.length))
