@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
+import { duplexPair } from 'node:stream'
 import { test } from 'node:test'
-import { failureOf } from './origin-connector.ts'
+import { Connector, failureOf } from './origin-connector.ts'
 
 test('a failed connection does not tell visitors the address of the origin', () => {
   const error = new Error('connect ECONNREFUSED 192.0.2.7:80')
@@ -16,4 +17,17 @@ test('the errors of DNS and TLS are put into plain words', () => {
   assert.equal(causeOf('EACCES', { syscall: 'connect' }), 'the edge has no permission to connect to it')
   assert.equal(causeOf('EPROTO', { syscall: 'connect' }), 'connecting to it failed (EPROTO)')
   assert.equal(causeOf('ERR_SSL_X', { reason: 'no shared cipher' }), 'TLS failed (no shared cipher)')
+})
+
+test('a TLS handshake that hangs in a tunnel is a timeout', async () => {
+  const connector = new Connector('https://a.example', {
+    connectMs: 10,
+    connect: async () => duplexPair()[0],
+  })
+  const error = await connector.open('http/1.1', 'a.example').catch(error => error)
+  assert.deepEqual(failureOf(error, false), {
+    failure: 'down',
+    what: 'the connection timed out',
+    isTimeout: true,
+  })
 })

@@ -125,7 +125,9 @@ export class Connector {
     const isOfHost = this.#options.tlsName === undefined && name !== '' && name !== this.#hostname
     await once(socket, 'secureConnect', { signal }).catch((error: Error) => {
       socket.destroy()
-      throw signal.reason ?? Object.assign(error, { isOfHost })
+      throw signal.aborted
+        ? new ConnectTimeout('the connection timed out')
+        : Object.assign(error, { isOfHost })
     })
   }
 
