@@ -32,8 +32,7 @@ export class LineFilter {
     for (const [count, line] of JSON.parse(text) as CountedLine[]) {
       if (line.at < sinceAt || line.at > untilAt) continue
       // A skipped request may have matched although its line does not. Errors are sampled apart from successes.
-      const isOtherStratum =
-        line.status < 400 ? id !== undefined || digits >= '4' : digits >= '5' && line.status < 500
+      const isOtherStratum = line.status < 400 ? digits >= '4' : digits >= '5' && line.status < 500
       if (count > 1 && !isOtherStratum) this.isSampled = true
       if ((id !== undefined && line.id !== id) || !`${line.status}`.startsWith(digits)) continue
       if (!pathOf(line).startsWith(path) || line.ms <= slowerThanMs) continue

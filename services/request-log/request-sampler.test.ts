@@ -14,8 +14,8 @@ function bench() {
     random: () => random.next(),
     send: batch => void batches.push(batch),
   })
-  const search = (site: string, status?: string) => {
-    const found = new RequestSearch({ sinceAt: 0, untilAt: 0, limit: 100_000, status })
+  const search = (site: string, status?: string, id?: string) => {
+    const found = new RequestSearch({ sinceAt: 0, untilAt: 0, limit: 100_000, status, id })
     for (const { tenure, text } of batches) if (tenure.startsWith(site)) found.add(text)
     return { ...found.summary(), lineCount: found.lines().length }
   }
@@ -37,6 +37,13 @@ test('a flood is sampled with the right shares, and hides neither failures nor o
   assert(lineCount < 3000, `${lineCount} lines`)
   for (const whole of [search('busy', '5xx'), search('quiet')])
     assert.partialDeepStrictEqual(whole, { total: 200, lineCount: 200, isSampled: false })
+})
+
+test('a search for an id says that successes were sampled, because they have ids too', () => {
+  const { sampler, search } = bench()
+  for (let i = 0; i < 2000; i++) sampler.add('busy', endedRequest())
+  sampler.endWindow()
+  assert.partialDeepStrictEqual(search('busy', undefined, '9f3c41d07be2a655'), { total: 0, isSampled: true })
 })
 
 test('many busy sites share a bounded number of lines, and sampling ends with the load', () => {
