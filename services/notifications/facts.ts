@@ -176,11 +176,14 @@ export function otherProblems(address: string, problems: Problems, targets: read
     if (['edge', 'errors', ...summaryKinds].includes(kind)) return []
     const edge = edgeOf(kind, address)
     const site = kind === 'pages' && subjects.length === 1 ? subjects[0] : undefined
-    return [{ key: `${keyOf({ kind, edge })} ${subjects[0] ?? ''}`, kind, edge, what, site }]
+    // A row keeps its first text, so a further site or host needs a new one.
+    const id = hash('sha256', subjects.toSorted().join()).slice(0, 16)
+    return [{ key: `${keyOf({ kind, edge })} ${id}`, kind, edge, what, site }]
   })
   const ofTargets = targets.filter(isTroubled).map(target => {
-    const what = `${targetText(target)}. ${effectText(target).slice(0, -1)}`
-    return { key: targetTitle(target), kind: target.kind, what, site: target.site, domain: target.domain }
+    const { kind, site, domain } = target
+    const effect = failsAtOneEdge(target) ? '' : `. ${effectText(target).slice(0, -1)}`
+    return { key: targetTitle(target) + effect, kind, what: targetText(target) + effect, site, domain }
   })
   const explained = explainedSites(targets)
   const ofSites = problems.siteFailures

@@ -170,6 +170,36 @@ test('a route and an origin are one row each, and members see only what concerns
   )
 })
 
+test('an origin gets a new row when its failure reaches the visitors', async () => {
+  const world = await startNetwork(1)
+  const outage = failing('origin', 'shop')
+  const harmless = { ...outage, affectsVisitors: false }
+  const atOneEdge = { state: 'healthy', failingEdge: 'E', reason: 'it fails only at E' } as const
+  for (const target of [{ ...harmless, ...atOneEdge }, harmless, outage]) {
+    world.targets = [target]
+    await world.pass(minuteMs)
+  }
+  assert.deepEqual(summaryOf(world.edges[0]!.list()), [
+    'open: the origin http://app of shop is failing: its port is closed. Visitors are affected',
+    'ended: the origin http://app of shop is failing: its port is closed. Another server answers in its place',
+    'ended: the origin http://app of shop fails only at E',
+  ])
+})
+
+test('a lasting problem does not hide a later one of its kind', async () => {
+  const { edges, pass } = await startNetwork(1)
+  const { problems, list } = edges[0]!
+  const expired = (subject: string) => ({ subject, cause: `${subject} has expired` })
+  for (const hosts of [['abandoned.example'], ['abandoned.example', 'shop.example'], ['abandoned.example']]) {
+    problems.setAll('certificate', hosts.map(expired))
+    await pass(minuteMs)
+  }
+  assert.partialDeepStrictEqual(
+    list().find(({ what }) => what.includes('shop.example')),
+    { state: 'ended' },
+  )
+})
+
 test('a flapping problem takes three rows', async () => {
   const world = await startNetwork(2)
   for (let i = 0; i < 40; i++) {
