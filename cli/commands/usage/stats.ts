@@ -44,6 +44,7 @@ export async function stats(
   const isOne = named.length === 1
   if (options.json) return printJson(isOne ? all[0]! : all)
   const terminal = createTerminal()
+  if (all.length === 0) return terminal.line('You have no sites yet.')
   if (isOverview) return printTables(terminal, [siteTable(all), serverTable(all)])
   for (const found of all) {
     if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
