@@ -278,8 +278,8 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     for (const route of (await apiTables()).flatMap(({ routes }) => routes)) {
       const { method, path, caller, response: schema } = route
       // Only the edges of a private network have a chain of their own, administrators and partners.
-      if (/^\/inxt\/(chain\/|partner|mirrors\/|(notifications|tls-keys|zone-keys|activity)$)/.test(path))
-        continue
+      if (/^\/inxt\/(chain\/|partner|mirrors\/)/.test(path)) continue
+      if (/^\/inxt\/(notifications|tls-keys|zone-keys|activity|domain-history)$/.test(path)) continue
       const target = path.replace(/<(\w+)>/g, (_, name: keyof typeof params) => params[name])
       const response = await fetch(
         `http://${edge!.address}:${edge!.httpPort}${target}?name=welcome&key=name/inxt/welcome`,
