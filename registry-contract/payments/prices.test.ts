@@ -8,7 +8,7 @@ const one = 10n ** 18n
 test('a price list is read as written, and anything else is rejected', () => {
   assert.deepEqual(parsePrices(''), {})
   assert.deepEqual(parsePrices('gb=0.01,cpu-hour=2'), { gb: one / 100n, 'cpu-hour': 2n * one })
-  for (const text of ['', 'gb=10.000000000000000001,cpu-hour=100.5'])
+  for (const text of ['', 'gb=10,gb-month=0.000000000000000001,cpu-hour=100.5'])
     assert.equal(pricesText(parsePrices(text)), text)
   for (const text of ['gb', 'gb=', 'gb=x', 'gb=-1', 'tb=1', 'toString=1', 'gb=1;gb=2'])
     assert.throws(
