@@ -511,10 +511,11 @@ describe('operations of the dashboard', () => {
     const files = new Map([[applicationFile, JSON.stringify(application)]])
     await publishRuleFiles(files, { ...asAda(), name: 'api' })
     await assert.rejects(perform('app.scale', { site: 'api', count: 0 }), { code: 'input/invalid' })
-    await assert.rejects(perform('app.scale', { site: 'api', count: 2 }), {
+    await assert.rejects(perform('app.scale', { site: 'api', count: 2, ifCount: 1 }), {
       code: 'app/failed',
       message: /^0 of 2 machines run api/,
     })
+    await assert.rejects(perform('app.scale', { site: 'api', count: 3, ifCount: 1 }), /scaled api to 2/)
     assert.equal((await callEdge(edge!, hostingApi.application, { params: { name: 'api' } })).count, 2)
   })
 

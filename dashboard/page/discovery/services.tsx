@@ -74,7 +74,7 @@ function Application({ name }: { readonly name: string }) {
         label="Scale"
         title={`Scale ${name}`}
         operation="app.scale"
-        input={({ count }) => ({ site: name, count: Number(count) })}
+        input={({ count }) => ({ site: name, count: Number(count), ifCount: application.count })}
         command={({ count = '' }) => ({ command: 'app scale', arguments: [name, count] })}
         done="The machines run the application."
       >

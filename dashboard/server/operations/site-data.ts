@@ -107,7 +107,7 @@ export const siteDataOperations = {
     run: (input, { request }) => controlApplication({ ...input, ...request, action: 'restart' }),
   }),
   'app.scale': operation({
-    input: { site, count: number },
+    input: { site, count: number, ifCount: v.optional(number) },
     run: (input, { request }) => scaleApplication({ ...input, ...request }),
   }),
   'service.list': operation({
