@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { build } from 'esbuild'
+import { build, type Plugin } from 'esbuild'
 
 // Test inputs: dashboard/page client/encryption/io
 const root = join(import.meta.dirname, '..')
@@ -19,12 +19,20 @@ const forBrowsers = {
   logLevel: 'warning',
 } as const
 
+/** With `splitting`, esbuild would also move what the two pages share into files with changing names. */
+const separatePlot: Plugin = {
+  name: 'separate plot',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\.\.\/plot\.tsx$/ }, () => ({ path: '/plot.js', external: true })),
+}
+
 export async function bundlePages() {
   const page = await build({
     ...forBrowsers,
     entryPoints: [
       'main.tsx',
       'main.css',
+      'plot.tsx',
       'offline.ts',
       'index.html',
       'icon.svg',
@@ -34,6 +42,7 @@ export async function bundlePages() {
     ].map(name => `dashboard/page/${name}`),
     outdir: join(dist, 'dashboard'),
     format: 'esm',
+    plugins: [separatePlot],
   })
   const encryption = 'client/encryption/io'
   const reader = await build({

@@ -19,6 +19,7 @@ const types: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',
   'main.js': 'text/javascript; charset=utf-8',
   'main.css': 'text/css; charset=utf-8',
+  'plot.js': 'text/javascript; charset=utf-8',
   'offline.js': 'text/javascript; charset=utf-8',
   'app.webmanifest': 'application/manifest+json',
   'icon.svg': 'image/svg+xml',

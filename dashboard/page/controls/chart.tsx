@@ -1,8 +1,7 @@
 // Charts over time, with scales and a tooltip. Keyboards and screen readers get the same figures as a table.
 
-import './valid-locale.tsx'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import Plot from 'uplot'
+import type Plot from 'uplot'
 import { dayText, numberText, shortNumberText, timeText } from '../format-text.ts'
 import { Table } from './layout.tsx'
 
@@ -48,23 +47,24 @@ function tickText(at: number, step: ChartProps['step'], spacingMs: number): stri
 }
 
 function optionsOf(
+  library: typeof Plot,
   { step, series, valueText }: ChartProps,
   onPoint: (plot: Plot) => void,
 ): Omit<Plot.Options, 'width'> {
   const axis = { stroke: () => colourOf('soft'), font: '12px system-ui, sans-serif', ticks: { show: false } }
   const margin = step === undefined ? 0 : stepsMs[step] / 2
   // On a phone, a bar of ten minutes has no room for a gap.
-  const bars = Plot.paths.bars!(step === 'tenMinutes' ? { size: [1] } : { size: [0.72, 48], radius: 0.12 })
+  const bars = library.paths.bars!(step === 'tenMinutes' ? { size: [1] } : { size: [0.72, 48], radius: 0.12 })
   return {
     height,
     ms: 1,
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
     hooks: { setCursor: [onPoint] },
-    ...(step === 'day' && { tzDate: at => Plot.tzDate(new Date(at), 'UTC') }),
+    ...(step === 'day' && { tzDate: at => library.tzDate(new Date(at), 'UTC') }),
     scales: {
       x: { range: (_, min, max) => [min - margin, max + margin] },
-      y: { range: (_, __, max) => (max > 0 ? [0, Plot.rangeNum(0, max, 0.1, true)[1]] : [0, 1]) },
+      y: { range: (_, __, max) => (max > 0 ? [0, library.rangeNum(0, max, 0.1, true)[1]] : [0, 1]) },
     },
     axes: [
       {
@@ -110,19 +110,30 @@ export function Chart(props: ChartProps) {
   const plot = useRef<Plot>(undefined)
   const [point, setPoint] = useState<{ readonly index: number; readonly share: number }>()
   const [hasTable, setTable] = useState(false)
+  const [library, setLibrary] = useState<typeof Plot>()
   const data = [
     times,
     ...(isStacked ? stacked(series) : series.map(({ values }) => values)),
   ] as unknown as Plot.AlignedData
+  // Without the library, the table is the only way to show the figures.
+  useEffect(
+    () =>
+      void import('../plot.tsx').then(
+        loaded => setLibrary(loaded.plotLibrary),
+        () => setTable(true),
+      ),
+    [],
+  )
   useEffect(() => {
+    if (library === undefined) return undefined
     const onPoint = ({ cursor: { idx, left = 0 }, over }: Plot): void =>
       setPoint(
         typeof idx === 'number'
           ? { index: idx, share: (over.offsetLeft + left) / box.current!.clientWidth }
           : undefined,
       )
-    const made = new Plot(
-      { ...optionsOf(props, onPoint), width: box.current!.clientWidth },
+    const made = new library(
+      { ...optionsOf(library, props, onPoint), width: box.current!.clientWidth },
       data,
       box.current!,
     )
@@ -139,7 +150,7 @@ export function Chart(props: ChartProps) {
       scheme.removeEventListener('change', repaint)
       made.destroy()
     }
-  }, [step])
+  }, [library, step])
   useEffect(() => plot.current?.setData(data), [JSON.stringify(data)])
   const keys = (index?: number) =>
     series.map(({ label, colour, values }) => (
