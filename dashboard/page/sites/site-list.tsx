@@ -128,7 +128,11 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
           )
         })}
       </ul>
-      {traffic.result && <TrafficRanking sites={counted} days={days} />}
+      {traffic.result && (
+        <div class="stack ranking">
+          <TrafficRanking days={days} />
+        </div>
+      )}
     </>
   )
 }

@@ -142,9 +142,9 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
 }
 
 /** Reads the details only on demand, because they are large. */
-export function TrafficRanking({ sites, days }: { readonly sites: string[]; readonly days: number }) {
+export function TrafficRanking({ days }: { readonly days: number }) {
   const [isOpen, setOpen] = useState(false)
-  const input = isOpen ? { sites, days, details: true } : undefined
+  const input = isOpen ? { days, details: true } : undefined
   const ranking = useOperation('site.statistics', input, { signs: true })
   return isOpen ? (
     <Read of={ranking} what="traffic">
@@ -152,7 +152,7 @@ export function TrafficRanking({ sites, days }: { readonly sites: string[]; read
     </Read>
   ) : (
     <button type="button" onClick={() => setOpen(true)}>
-      Rank these sites by their traffic in {days} days
+      Rank all sites by their traffic in {days} days
     </button>
   )
 }

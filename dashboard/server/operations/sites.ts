@@ -8,6 +8,7 @@ import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
 import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
+import { withWallet } from '../../../client/operations/signed-request.ts'
 import { requireValidRules } from '../../../client/proxy/origin-settings.ts'
 import {
   makePurgeKey,
@@ -22,6 +23,7 @@ import { diffVersions, promote, rollback } from '../../../client/publish/site-ve
 import { followLogs, followRequests, readLogs } from '../../../client/request-log/site-logs.ts'
 import { readStatistics, statisticsDaysMax } from '../../../client/usage/site-statistics.ts'
 import { policyBytesMax, policyFile } from '../../../resolver/selection/edge-policy.ts'
+import { AccountSites } from '../../overviews/site-pages.ts'
 import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))
@@ -59,10 +61,21 @@ async function transfer(
   }
 }
 
+/** Returns all sites whose statistics the visitor may read. */
+function countedSites(request: OperationContext['request']): Promise<string[]> {
+  return withWallet(request, async (chain, wallet) => {
+    const { sites } = await new AccountSites(chain, wallet.address).page('', 0, Infinity)
+    return sites
+      .filter(({ actions, expiresAt }) => actions.includes('statistics') && expiresAt > Date.now())
+      .map(({ name }) => name)
+  })
+}
+
 export const siteOperations = {
   'site.statistics': operation({
-    input: { sites: listOf(site), days: whole(1, statisticsDaysMax), details: flag },
-    run: (input, { request }) => readStatistics({ ...input, ...request }),
+    input: { sites: v.optional(listOf(site)), days: whole(1, statisticsDaysMax), details: flag },
+    run: async (input, { request }) =>
+      readStatistics({ ...input, ...request, sites: input.sites ?? (await countedSites(request)) }),
   }),
   'site.readOutput': operation({
     input: { site },
