@@ -1,4 +1,4 @@
-// Judges what a build has not written into its output folder (docs/reference/builds.md#the-output-folder).
+// Judges what a build has not written into its output folder (docs/publishing/builds.md#the-output-folder).
 
 import { existsSync, statSync } from 'node:fs'
 import { dirname, relative } from 'node:path'

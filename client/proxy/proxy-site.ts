@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { originNameOf, parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 
-/** docs/reference/proxy.md describes the settings. */
+/** docs/publishing/proxy.md describes the settings. */
 export interface ProxySite {
   readonly origin: string
   readonly host?: string | undefined

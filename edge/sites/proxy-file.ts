@@ -1,7 +1,7 @@
 // The format of a site's `_proxy.json`: settings of its origins, cache rules and access rules.
 //
 // The file is JSON with comments. It is public like every file of a site, so it only names secrets. Unknown fields are
-// errors, because a misspelt rule would silently protect nothing. docs/reference/proxy.md describes each field.
+// errors, because a misspelt rule would silently protect nothing. docs/publishing/proxy.md describes each field.
 
 import { X509Certificate } from 'node:crypto'
 import * as v from 'valibot'

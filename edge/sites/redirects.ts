@@ -1,7 +1,7 @@
 // Parser for a site's `_redirects`: one rule 'from to status' per line; the first matching rule applies.
 //
 // Supports what Netlify, Cloudflare Pages and the IPFS "Web _redirects File" specification have in common;
-// docs/reference/site-files.md has the differences. Conditions on country, language, role or cookie are not supported,
+// docs/publishing/sites.md has the differences. Conditions on country, language, role or cookie are not supported,
 // because every visitor of a version gets the same content. A rewrite to another host makes it an HTTP origin of the
 // site, as with Netlify.
 //

@@ -1,4 +1,4 @@
-// docs/publishing/keys.md on a private network of one edge: two people and a build server publish one site. Each of
+// docs/publishing/ci.md on a private network of one edge: two people and a build server publish one site. Each of
 // them has a home folder of their own, and the network has neither public DNS nor certificates.
 
 import assert from 'node:assert/strict'
@@ -18,7 +18,7 @@ import { followPublishingGuides } from './publishing-guides.ts'
 import { startTeamNetwork } from './team-network.ts'
 
 const program = inxtPath
-const guide = (section: string): Promise<Step[]> => stepsIn('publishing/keys.md', section)
+const guide = (section: string): Promise<Step[]> => stepsIn('publishing/ci.md', section)
 
 describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
@@ -82,7 +82,7 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const made = await succeed('bob', create!.command)
     assertOutput(create!, made)
     tokens.set('ci', /inxtk1_\S+/.exec(made)![0])
-    const text = await readFile(join(projectRoot, 'docs', 'publishing', 'keys.md'), 'utf8')
+    const text = await readFile(join(projectRoot, 'docs', 'publishing', 'ci.md'), 'utf8')
     await publish('ci', parse(/^```yaml\n(.*?)^```/ms.exec(text)![1]!).jobs.publish.steps.at(-1).run)
     const versions = await json<DescribedVersion[]>('ada', 'inxt history mysite')
     assert.deepEqual(

@@ -46,12 +46,12 @@ export async function followPublishingGuides({ home, edge, run }: Publisher): Pr
   const browser = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0'
   await run(`${curl}; curl -A '${browser}' --referer https://news.example/ http://guided.cdn.test/`)
   await follow('publishing/rules.md', 'Add a rule')
-  await follow('publishing/requests.md', 'Find out why a request failed')
-  await follow('publishing/statistics.md', 'Statistics')
-  await follow('publishing/scripts.md', 'JSON')
-  await follow('publishing/encrypted.md', 'Encrypted sites')
+  await follow('publishing/logs.md', 'Find out why a request failed')
+  await follow('publishing/logs.md', 'Statistics')
+  await follow('publishing/ci.md', 'JSON')
+  await follow('publishing.md', 'Encrypted sites')
 
   commit(join(home, 'club'), { 'index.html': 'club', '.gitignore': '*.sql', 'backup.sql': 'members' })
   await follow('publishing/checks.md', 'Git says what is private', 'club')
-  await follow('publishing/branches.md', 'A workflow for GitHub or GitLab', 'club')
+  await follow('publishing/ci.md', 'A workflow for GitHub or GitLab', 'club')
 }

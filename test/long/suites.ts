@@ -440,7 +440,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'cli',
       'docs/domains/imports.md',
       'docs/operating',
-      'docs/publishing/sign-in.md',
+      'docs/publishing/rules.md',
       'docs/troubleshooting.md',
     ],
     debian: ['haproxy'],

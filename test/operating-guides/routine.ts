@@ -116,7 +116,7 @@ async function requireSignIn(): Promise<void> {
     `--login-url ${provider}/authorize --redeem-url ${provider}/token`,
   ]
   const stop = await startServer(`PATH='${searchPath}' oauth2-proxy ${options.join(' ')}`, 80)
-  const [add, ...visits] = await stepsIn('publishing/sign-in.md', 'Single sign-on')
+  const [add, ...visits] = await stepsIn('publishing/rules.md', 'Single sign-on')
   const added = await follow(laptop, add, { replaced: { 'app:sso': 'http://origin.example.org' } })
   for (const step of visits) await follow(laptop, step)
   await run(laptop, `${added.match(/inxt rule remove .*/)![0]} --yes`)
