@@ -3,7 +3,7 @@
 //   visitor ─ QUIC ─► Caddy ─ HTTP/2 on loopback ─► a listener of the edge that trusts its X-Forwarded-For
 //                       └ asks the edge for the certificate of each handshake, so no key is written to a disk
 //
-// Node.js has no QUIC. docs/operating/load-balancers.md describes the front for operators.
+// Node.js has no QUIC. docs/operating/web-servers.md describes the front for operators.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

@@ -219,7 +219,7 @@ const texts: Record<ProblemKind, Kind> = {
   },
   file: {
     effect: 'the edge keeps what it last read, or works without that part',
-    hint: 'Correct the file before the next restart. docs/operating/monitoring.md says when the edge reads it again.',
+    hint: 'Correct the file before the next restart. docs/operating/running-it.md says when the edge reads it again.',
     end: 'the files of all settings are valid again',
     isWarning: true,
   },

@@ -45,7 +45,7 @@ const site = {
   '_functions.json': JSON.stringify({ buckets: { FILES: 'uploads' }, databases: { DB: { name: 'main' } } }),
   'functions/objects.js': worker,
 }
-const recipe = (section: string): Promise<Step[]> => stepsIn('operating/running-it.md', section)
+const recipe = (section: string): Promise<Step[]> => stepsIn('operating/backups.md', section)
 const skip = (process.getuid?.() !== 0 && 'needs root') || toolsMissing('restic', 'bwrap', 'curl')
 
 describe('backups of a running edge', { skip }, () => {
@@ -106,7 +106,7 @@ describe('backups of a running edge', { skip }, () => {
     const example = async (section: string) => (await stepsIn('operating/tutorial.md', section))[0]!
     const assertShown = (step: Step, text: string): void =>
       assertOutput(step, text.replaceAll('shop', 'mysite').replaceAll(network.suffix, 'cdn.example.org'))
-    const [doctor] = await recipe('Health checks')
+    const [doctor] = await stepsIn('operating/monitoring.md', 'Health checks')
     assertShown(doctor!, await inxt(`doctor --roots ${network.rootAddress} --data ${edge.data}`))
     assertShown(await example('Connect a domain'), claimed)
     for (const step of [await example('Invite'), await example('Add a build server')]) {
@@ -215,7 +215,7 @@ describe('backups of a running edge', { skip }, () => {
   test('a deleted file is listed, and repaired from the backup', async () => {
     await network.kill(edge)
     await rm(join(edge.data, 'stores.sqlite'))
-    for (const step of await stepsIn('operating/damaged-files.md', 'Repair')) {
+    for (const step of await recipe('Repair')) {
       if (step.command.includes('systemctl')) continue
       const words = step.command.replace('sudo inxt ', '').replace('inxt-backup', './$&')
       assertOutput(step, (await run(`${words} --data ${edge.data} --yes`)).stdout)

@@ -93,7 +93,7 @@ async function loseSequencer(): Promise<void> {
 
 /** The backup and the records are from the time when the network had three servers. */
 async function recoverFromDisaster(): Promise<void> {
-  const page = 'operating/running-it.md'
+  const page = 'operating/backups.md'
   await destroy(third)
   await world.setRecords(records)
   await follow(third, (await stepsIn(page, 'Restore'))[0])

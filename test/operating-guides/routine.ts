@@ -50,7 +50,7 @@ async function serveAlone(section: string, port: number): Promise<void> {
 }
 
 async function joinBehindLoadBalancer(invitation: string): Promise<void> {
-  const page = 'operating/load-balancers.md'
+  const page = 'operating/web-servers.md'
   await copyFiles(third, page)
   await run(third, 'haproxy -D -f haproxy.cfg')
   const [enter, visit, search] = await stepsIn(page, 'An example with HAProxy')
@@ -139,7 +139,7 @@ async function repairSplit(): Promise<void> {
   await run(laptop, 'echo new >mysite/index.html; inxt publish ./mysite mysite')
   await run(third, `inxt network take-over --without ${first.address},${second.address}`)
   await bed.heal()
-  const [before, repair, after] = await stepsIn('operating/private-network.md', 'Repair a split')
+  const [before, repair, after] = await stepsIn('operating/running-it.md', 'Repair a split')
   for (const { address } of [first, second, third])
     await prints(laptop, `curl -s http://${address}/inxt/status`, /split/)
   await follow(first, before, { code: 1 })

@@ -140,7 +140,7 @@ describe('under systemd', () => {
     const laptop = 'XDG_CONFIG_HOME=/shared/laptop inxt'
     await machine.run(`${laptop} network join ${invitations.publisher}; ${laptop} publish site first`)
     await machine.run(`echo kept | ${laptop} kv put key first`)
-    await follow('operating/running-it.md', 'Backups')
+    await follow('operating/backups.md', 'Backups')
     await machine.run('systemctl is-active inxt-backup.timer; systemctl start inxt-backup')
     assert.equal((await machine.run('ls /mnt/backups/inxt | wc -l')).trim(), '2')
     await machine.run('inxt edge backup --schedule off; test ! -e /etc/systemd/system/inxt-backup.timer')

@@ -54,7 +54,7 @@ export function logPass({ settings, hasRuntime, log }: StartedEdge, releases: { 
   if (settings['functions.run'] === 'off' || hasRuntime)
     return log.info(releases, 'the upgrade has passed its smoke test')
   const what = `functions and stores were not tested, and do not work until workerd ${runtimeVersion} is installed`
-  const hint = `If the edge cannot download it with npm, copy it to ${systemFolder}. See docs/reference/operations.md.`
+  const hint = `If the edge cannot download it with npm, copy it to ${systemFolder}. See docs/operating/restarts.md.`
   log.warn({ ...releases, what, hint }, 'the upgrade has passed its smoke test only in part')
 }
 

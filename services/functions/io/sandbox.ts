@@ -89,7 +89,7 @@ export function requireRuntime(): string {
     throw unavailable(
       'workerd is not installed, because its installation with npm failed',
       "The edge's log has the reason. Its operator can fix the cause and restart the edge, or copy the " +
-        'package from another machine, as docs/reference/operations.md describes.',
+        'package from another machine, as docs/operating/restarts.md describes.',
     )
   throw unavailable(
     'workerd is not installed',
