@@ -1,5 +1,5 @@
 // The format of a data folder: one mark for all files in it that have none of their own, such as blocks, the identity
-// and encrypted certificates. docs/reference/files.md lists the formats.
+// and encrypted certificates. docs/reference/files.md lists the files.
 
 import { join } from 'node:path'
 import * as v from 'valibot'
