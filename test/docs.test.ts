@@ -105,20 +105,11 @@ describe('docs', () => {
 
   test('the index links to every page of the manual', () => {
     const index = readFileSync(join(root, 'docs', 'README.md'), 'utf8')
-    const names = pages.flatMap(page => /^docs\/(?!README|decisions)(.*)/.exec(page)?.[1] ?? [])
+    const names = pages.flatMap(page => /^docs\/(?!README)(.*)/.exec(page)?.[1] ?? [])
     assert.deepEqual(
       names.filter(name => !index.includes(`](${name})`)),
       [],
     )
-  })
-
-  test('the index of decisions lists each one once, under its title', () => {
-    const read = (name: string): string => readFileSync(join(root, 'docs', 'decisions', name), 'utf8')
-    const entries = pages
-      .flatMap(page => /^docs\/decisions\/(?!README)(.*)/.exec(page)?.[1] ?? [])
-      .map(name => `- [${/^# (.*)/.exec(read(name))?.[1]}](${name})`)
-    const listed = read('README.md').match(/^- .*/gm)
-    assert.deepEqual(listed?.sort(), entries.sort())
   })
 
   test('every file that a page names in code exists', () => {
