@@ -1,5 +1,5 @@
 // Notices when the system clock jumps, and counts ages in running time, so that a wrong clock makes nothing old
-// (decision 0111).
+// (docs/design/operation.md).
 
 import * as v from 'valibot'
 import type { Infer } from './schema.ts'

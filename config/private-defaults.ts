@@ -1,4 +1,4 @@
-// The defaults of a private network, where one team has the whole machine (decision 63).
+// The defaults of a private network, where one team has the whole machine (docs/design/stores.md).
 //
 // They are computed at each start and never written to a file, so they follow a machine that is resized.
 

@@ -1,4 +1,4 @@
-// Where an edge and a web server on the same machine reach each other (docs/decisions/0105).
+// Where an edge and a web server on the same machine reach each other (docs/design/operation.md).
 
 export const webServers = ['nginx', 'caddy'] as const
 export type WebServer = (typeof webServers)[number]

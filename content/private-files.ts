@@ -5,7 +5,7 @@
 //   _private/xx/…    one file each, encrypted with a key of its own; its name is a hash of that key
 //
 // The cipher is AES-256-CTR, so a range needs only its own bytes. It needs no tag, because the hash of each block is
-// verified, and no IV, because no key encrypts two contents. docs/decisions/0037 has the reasons.
+// verified, and no IV, because no key encrypts two contents. docs/design/publishing.md has the reasons.
 
 import { type Cipheriv, createCipheriv, hash } from 'node:crypto'
 import * as v from 'valibot'

@@ -1,4 +1,4 @@
-// Bundles the program with Rolldown. Plugins may rewrite our own sources, but never a library (docs/decisions/0082).
+// Bundles the program with Rolldown. Plugins may rewrite our own sources, but never a library (docs/design/code.md).
 
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'

@@ -87,8 +87,8 @@ export interface BaseHost {
   /** False while other edges disagree with `date`, or have not confirmed it since the clock was set. */
   isClockRight(): boolean
   /**
-   * Whether this edge was restored from a backup, and has not replaced its original yet (decision 0068). Background
-   * work with effects outside the edge must wait until then.
+   * Whether this edge was restored from a backup, and has not replaced its original yet (docs/design/backups.md).
+   * Background work with effects outside the edge must wait until then.
    */
   mayBeTestRestore(): boolean
   readonly random: Random

@@ -1,4 +1,4 @@
-// Spreads the table of signed statements (statement-table.ts) between edges. docs/internals/statements.md explains it.
+// Spreads the table of signed statements (statement-table.ts) between edges. docs/design/publishing.md explains it.
 //
 // An edge sends a statement that is new to it to a few others. It also compares its table with one other edge at
 // intervals, and with every edge that appears. Every receiver checks each statement itself, and skips what it refuses.

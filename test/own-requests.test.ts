@@ -1,5 +1,5 @@
-// Lists the code that requests pages of sites by itself. Before adding a file, apply decision 92 to it, and add its
-// requests to the manual's table.
+// Lists the code that requests pages of sites by itself. Before adding a file, apply
+// docs/design/publishing.md#smoke-tests to it, and add its requests to the manual's table.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

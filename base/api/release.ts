@@ -1,5 +1,5 @@
 // The one check of a peer's release. An edge tells it in its status, which commands and edges read first
-// (docs/decisions/0115).
+// (docs/design/operation.md).
 
 import parse from 'semver/functions/parse.js'
 import * as v from 'valibot'

@@ -1,4 +1,4 @@
-// The one policy for damaged files (decision 0065). A damaged file is renamed and kept.
+// The one policy for damaged files (docs/design/operation.md). A damaged file is renamed and kept.
 //
 // A rebuildable file then starts empty. An irreplaceable one also gets a mark (damage-marks.ts), and whatever depends
 // on it is refused until another edge, a backup or the operator's consent resolves the mark.

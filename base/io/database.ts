@@ -1,4 +1,4 @@
-// SQLite files, in Node's built-in SQLite. Decision 0011 explains the choice.
+// SQLite files, in Node's built-in SQLite. docs/design/pgrid.md explains the choice.
 //
 // A committed transaction is on the disk, unless the file `mayLoseLatest`. A power cut never damages the file.
 // A damaged file is set aside (damaged-files.ts), and replaced by a new one.

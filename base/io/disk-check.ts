@@ -1,4 +1,4 @@
-// Finds out whether a disk works by writing and flushing a file (docs/decisions/0110).
+// Finds out whether a disk works by writing and flushing a file (docs/design/operation.md).
 
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
 // The irreplaceable files that a data folder has had, which tells a deleted file from one that never existed
-// (decision 0086). Each has an empty entry in `damage/inventory/`.
+// (docs/design/operation.md). Each has an empty entry in `damage/inventory/`.
 
 import { closeSync, existsSync, fsyncSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-// The keys with which this process reads a private network that requires one (docs/decisions/0076).
+// The keys with which this process reads a private network that requires one (docs/design/private-networks.md).
 //
 // Like an SSH agent, the process offers all its keys, and one valid key is enough. A proof permits only reading.
 

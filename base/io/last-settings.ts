@@ -1,5 +1,5 @@
 // A copy of the settings file as it last worked, so that a start tolerates the errors that a reload tolerates
-// (docs/decisions/0113-a-start-is-as-tolerant-as-a-reload.md). The copy is a settings file itself.
+// (docs/design/operation.md). The copy is a settings file itself.
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'

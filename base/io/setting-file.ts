@@ -16,7 +16,7 @@ export async function readForSetting<T>(setting: string, read: () => Promise<T>)
   }
 }
 
-/** Returns undefined for an unusable file of settings that have worked before (docs/decisions/0113). */
+/** Returns undefined for an unusable file of settings that have worked before (docs/design/operation.md). */
 export function readAtStart<T>(reading: Promise<T>, isProven = false): Promise<T | undefined> {
   return isProven ? reading.catch(withoutFault) : reading
 }

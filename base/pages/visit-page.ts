@@ -2,7 +2,7 @@
 // test/own-requests.test.ts.
 //
 // Only a redirect to the same page, the start page or a path that the caller permits is followed. Any other target may
-// be an action or a one-time link (docs/decisions/0092).
+// be an action or a one-time link (docs/design/publishing.md).
 
 import { Fault } from '../fault.ts'
 import type { Clock } from '../io/clock.ts'

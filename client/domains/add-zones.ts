@@ -1,4 +1,4 @@
-// Creates zones, for `inxt domain add` and its short forms (docs/decisions/0095). Each domain passes these steps:
+// Creates zones, for `inxt domain add` and its short forms (docs/design/dns.md). Each domain passes these steps:
 //
 //   1. It is compared with the zones above and below it, and with the zone that it had before a release.
 //   2. It is recorded on the chain (add-claims.ts). A claim ends here, because it implies its SITE records.

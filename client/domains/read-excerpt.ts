@@ -1,4 +1,4 @@
-// Reads the part of a domain's log that one change needs (decision 96).
+// Reads the part of a domain's log that one change needs (docs/design/dns.md).
 
 import type { ResponseOf } from '../../base/api/route.ts'
 import { type Fault, isFault } from '../../base/fault.ts'

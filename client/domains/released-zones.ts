@@ -1,4 +1,4 @@
-// Finds the zone that a domain had before its team released it (docs/decisions/0095).
+// Finds the zone that a domain had before its team released it (docs/design/dns.md).
 
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { Team } from '../../registry-contract/names/team.ts'

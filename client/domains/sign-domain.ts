@@ -1,4 +1,4 @@
-// Lets the admitted edges sign the zone of a domain, and ends that (decision 34).
+// Lets the admitted edges sign the zone of a domain, and ends that (docs/design/dns.md).
 
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'

@@ -1,4 +1,4 @@
-// The DNSSEC keys that the team of a private network keeps (decision 34).
+// The DNSSEC keys that the team of a private network keeps (docs/design/dns.md).
 //
 // The log of the domain has the key ring, and each key sealed for the edges. A command has the keys only in memory.
 

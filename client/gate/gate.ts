@@ -1,4 +1,4 @@
-// Decides whether a version may be published (docs/decisions/0109-one-gate-before-going-live.md).
+// Decides whether a version may be published (docs/design/publishing.md).
 //
 // The other files of this folder only report findings. Consent to costs, such as --yes, has no effect here.
 

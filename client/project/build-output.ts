@@ -1,5 +1,5 @@
 // Gives a build an empty output folder, and can undo that until the version is published. Files are only ever moved,
-// between the folder and its stash (docs/decisions/0109-one-gate-before-going-live.md).
+// between the folder and its stash (docs/design/publishing.md).
 
 import { existsSync, lstatSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'

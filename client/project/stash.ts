@@ -1,5 +1,5 @@
 // Keeps the files that a build displaces from its output folder. Like `git stash`, it stores them outside the working
-// tree, where no development server watches (docs/decisions/0109-one-gate-before-going-live.md).
+// tree, where no development server watches (docs/design/publishing.md).
 
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

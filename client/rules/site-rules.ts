@@ -186,7 +186,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     const change = () => edges.send(added, onWarning)
     const undo = async () => edges.send(await signRemoval(edges, added), onWarning)
     const redo = async () => {
-      // A removed id never returns (decision 0071).
+      // A removed id never returns (docs/design/publishing.md).
       added = await sign()
       return change()
     }
@@ -239,7 +239,7 @@ const newRuleId = (): string => randomBytes(4).toString('hex')
 const signRemoval = (edges: RuleEdges, { id, summary, at, by }: RuleChange): Promise<RuleChange> =>
   edges.sign({ id, at: Date.now(), summary, added: { at, by } })
 
-/** A removed id never returns (decision 0071), so the rule becomes the newest one. */
+/** A removed id never returns (docs/design/publishing.md), so the rule becomes the newest one. */
 async function restoreRule(
   edges: RuleEdges,
   removed: RuleChange,

@@ -1,4 +1,4 @@
-// Links, lists and revokes the devices of members (docs/decisions/0107).
+// Links, lists and revokes the devices of members (docs/design/private-networks.md).
 
 import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'

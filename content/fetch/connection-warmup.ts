@@ -5,7 +5,7 @@
 // 256 KiB takes five round trips, and an edge serves no byte of it before the last one is verified. After a megabyte
 // on the connection it takes one round trip. Smaller first blocks would also help, but would change the CIDs that
 // `ipfs add` gives; the window itself cannot be set by a program
-// (docs/decisions/0015-warm-connections-with-a-large-block.md). It is a block because every gateway can serve one.
+// (docs/design/content.md). It is a block because every gateway can serve one.
 
 import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'

@@ -1,5 +1,5 @@
-// Knows whether all that can refer to blocks is loaded (decision 0132). Until it is, no root is released and no block
-// is deleted. A backup runs in another process, so an empty file tells it to take every block.
+// Knows whether all that can refer to blocks is loaded (docs/design/content.md). Until it is, no root is released and
+// no block is deleted. A backup runs in another process, so an empty file tells it to take every block.
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

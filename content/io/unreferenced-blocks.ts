@@ -1,4 +1,5 @@
-// Deletes the blocks that nothing refers to (decision 0132). In a private network, they only take space from databases.
+// Deletes the blocks that nothing refers to (docs/design/content.md). In a private network, they only take space from
+// databases.
 //
 // A block is deleted if it has had no pin and no use since the previous round, and is below no name and no state that
 // an upgrade has saved. In any doubt it stays, and gives way to new blocks as in an open network.

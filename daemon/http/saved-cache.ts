@@ -1,4 +1,4 @@
-// Opens the cache of an edge, which is saved in its data folder (decision 0100).
+// Opens the cache of an edge, which is saved in its data folder (docs/design/origins.md).
 
 import { startInterval } from '../../base/io/interval.ts'
 import type { Sites } from '../../edge/dependencies.ts'

@@ -1,5 +1,5 @@
-// The dashboard at https://SUFFIX/ (decision 78). Keeps the pages of sites out, and takes each request to the edge that
-// holds its sign-in, its uploads and its running actions.
+// The dashboard at https://SUFFIX/ (docs/design/private-networks.md). Keeps the pages of sites out, and takes each
+// request to the edge that holds its sign-in, its uploads and its running actions.
 
 import { type Duplex, finished } from 'node:stream'
 import { Fault, isFault } from '../../base/fault.ts'

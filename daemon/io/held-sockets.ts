@@ -1,4 +1,5 @@
-// Keeps the HTTP and DNS ports open through a crash or a restart, in the descriptor store of systemd (decision 0055).
+// Keeps the HTTP and DNS ports open through a crash or a restart, in the descriptor store of systemd
+// (docs/design/operation.md).
 //
 // The store is empty while an edge starts. So a start that fails closes the ports, as `systemctl stop` does.
 

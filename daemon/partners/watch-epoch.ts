@@ -1,4 +1,4 @@
-// Asks partners and other edges whether a restore has replaced this edge, and stops it then (docs/decisions/0130).
+// Asks partners and other edges whether a restore has replaced this edge, and stops it then (docs/design/backups.md).
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'

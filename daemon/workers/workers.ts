@@ -1,4 +1,4 @@
-// Starts the workers (decision 0070). They load their code while the main thread opens its parts.
+// Starts the workers (docs/design/http.md). They load their code while the main thread opens its parts.
 
 import { Worker } from 'node:worker_threads'
 import { HttpWorkers } from '../../edge/io/workers/http-workers.ts'

@@ -2,7 +2,7 @@
 //
 // It has no socket and no clock. `receive` returns events; `respond`, `send` and `reset` add frames, which `takeFrames`
 // returns. Errors are handled as the RFC requires: a stream error sends RST_STREAM, a connection error GOAWAY and sets
-// `error`. Decision 28 says why node:http2 is not used.
+// `error`. docs/design/http.md says why node:http2 is not used.
 
 import { discardedCookieBytesMax, ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'

@@ -1,4 +1,4 @@
-// Shares an origin among its clients (decision 99).
+// Shares an origin among its clients (docs/design/origins.md).
 //
 // An origin serves its own queue in order, so whoever fills that queue makes everybody wait. The edge therefore keeps
 // the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.

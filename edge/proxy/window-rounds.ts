@@ -1,4 +1,4 @@
-// Estimates how many requests an origin takes at once, from the latency of its responses (decision 99).
+// Estimates how many requests an origin takes at once, from the latency of its responses (docs/design/origins.md).
 //
 // As in TCP Vegas, latency above that of the unloaded origin means a queue. Unlike a network path, an origin has quick
 // and slow pages, so higher latency may only mean other pages. Each cut of the window is therefore an experiment: if

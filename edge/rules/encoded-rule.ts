@@ -1,5 +1,5 @@
 // Reads the form and the queries of a rule that release 0.6.0 has signed as additional paths. Only its signer could
-// rewrite such a rule, so the reader stays (docs/decisions/0114).
+// rewrite such a rule, so the reader stays (docs/design/operation.md).
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'

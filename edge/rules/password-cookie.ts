@@ -1,4 +1,4 @@
-// The cookie that a password form sets: the time of the sign-in, and an HMAC (docs/decisions/0101).
+// The cookie that a password form sets: the time of the sign-in, and an HMAC (docs/design/http.md).
 //
 // The key is a random secret of the site. So every edge of the site can check the cookie, a sale ends it, and it allows
 // no guesses at the password.

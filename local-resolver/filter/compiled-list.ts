@@ -1,4 +1,4 @@
-// A parsed list as bytes, from which a restart takes it without parsing (docs/decisions/0103):
+// A parsed list as bytes, from which a restart takes it without parsing (docs/design/local-resolver.md):
 //   CRC-32 of the rest, length of the head       4 bytes each
 //   head: key, counts, and the rarer rules       in V8's serialisation format, padded to a multiple of 4 bytes
 //   the two arrays of the `NameTable`            in the byte order of the machine

@@ -1,5 +1,5 @@
 // The rules of a list that name one domain each, in two typed arrays that can be saved and loaded as they are. A `Map`
-// would take five times the memory (docs/decisions/0103).
+// would take five times the memory (docs/design/local-resolver.md).
 //
 // An entry has three 16-bit words for its length, kind and line, and then the name in base 40, three characters in a
 // word. Entries are grouped by the hash of their name. The whole name is compared, so there is no false positive.

@@ -4,7 +4,7 @@
 // Each answered probe yields a round trip and the coordinate of the other peer. After every few probes this
 // peer refits its base position to the peers measured last, and its local position to those with its own label.
 // The references therefore change all the time, which is better than measuring the same ones again
-// (docs/internals/coordinates.md). All tables are bounded; implausible values from the network are rejected and
+// (docs/design/steering.md). All tables are bounded; implausible values from the network are rejected and
 // counted. Rejected: fixed neighbours (as in all the papers), and requesting samples beyond the regular probes.
 
 import { isFault } from '../../base/fault.ts'

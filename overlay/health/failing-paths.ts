@@ -2,7 +2,7 @@
 //
 // Probes run no code of a site, so the errors that real visitors get raise the suspicion. These prove nothing: a
 // visitor can choose a path that fails everywhere, or by chance. The edge therefore compares checks that no visitor has
-// chosen, here and at other edges (docs/decisions/0090-an-edge-compares-its-failures.md).
+// chosen, here and at other edges (docs/design/reputation.md).
 
 import * as v from 'valibot'
 import { type Random, shuffle } from '../../base/random.ts'

@@ -1,7 +1,7 @@
 // Turns what edges found in their probes into one verdict on each edge: would a visitor get the current page there?
 //
 // A fault counts if a majority of the edge's jury has seen it. The jury is all other live edges, or fifteen of them by
-// the daily draw. A silent juror counts in favour of the edge (docs/decisions/0067-one-verdict-from-probes.md).
+// the daily draw. A silent juror counts in favour of the edge (docs/design/reputation.md).
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'

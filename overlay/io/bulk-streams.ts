@@ -1,4 +1,4 @@
-// Streams of the channel that have a TLS connection of their own (docs/decisions/0075).
+// Streams of the channel that have a TLS connection of their own (docs/design/membership.md).
 
 import type { TLSSocket } from 'node:tls'
 import type { Connection } from '@libp2p/interface'

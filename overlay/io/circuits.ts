@@ -1,4 +1,4 @@
-// Connections between two edges through a third, as in libp2p's circuit relay (docs/decisions/0146).
+// Connections between two edges through a third, as in libp2p's circuit relay (docs/design/membership.md).
 //
 // The relay joins a stream from the caller to a stream to the target. Both ends run Noise inside, so the relay can
 // neither read nor forge their traffic. Circuits have one hop, and begin and end at registered edges.

@@ -1,4 +1,5 @@
-// The TCP port of the overlay, which libp2p shares with the TLS connections of bulk transfers (docs/decisions/0075).
+// The TCP port of the overlay, which libp2p shares with the TLS connections of bulk transfers
+// (docs/design/membership.md).
 //
 // The first byte tells them apart. @libp2p/tcp cannot share its listener, so this file has a transport in its place.
 

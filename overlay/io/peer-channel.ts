@@ -6,7 +6,7 @@
 // that names a service and a subject, and the other side accepts or refuses it (channel-messages.ts).
 // While the route to an edge is broken, its connection passes through a third edge (peer-routes.ts).
 //
-// See docs/decisions/0026-one-channel-between-edges.md.
+// See docs/design/membership.md.
 
 import { once } from 'node:events'
 import type { Libp2p } from 'libp2p'

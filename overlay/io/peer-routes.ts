@@ -2,7 +2,7 @@
 //
 // A late answer only starts a check. The route is broken if the edge answers through a relay, but neither on its
 // connections nor to a series of new TCP handshakes. The kernel answers those also for a slow or frozen process, and
-// packet loss rarely takes them all. See docs/decisions/0146-edges-relay-for-each-other.md.
+// packet loss rarely takes them all. See docs/design/membership.md.
 
 import { once } from 'node:events'
 import { connect } from 'node:net'

@@ -1,4 +1,4 @@
-// Records on disk, one row each, in Node's built-in SQLite. Decision 0011 explains why LevelDB was rejected.
+// Records on disk, one row each, in Node's built-in SQLite. docs/design/pgrid.md explains why LevelDB was rejected.
 //
 // After `write` returns, the data is in the operating system's hands and survives a SIGKILL. A power cut can
 // lose the last seconds, which replicas still have, but does not damage the file. With `fsync`, `settled` also

@@ -1,4 +1,4 @@
-// A stream of the channel that leaves the shared connection when it carries much data (docs/decisions/0075).
+// A stream of the channel that leaves the shared connection when it carries much data (docs/design/membership.md).
 //
 // Each direction spills by itself. The writer opens a bulk stream, ends its side of the libp2p stream, and continues
 // with messages on the bulk stream. An empty message marks the real end, so a break never looks like one.

@@ -1,5 +1,5 @@
 // Lets a response cross a long distance between two edges in one round trip, also after a pause.
-// See docs/decisions/0015-warm-connections-with-a-large-block.md.
+// See docs/design/content.md.
 
 import type { Socket } from 'node:net'
 import { withoutFault } from '../../base/fault.ts'

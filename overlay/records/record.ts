@@ -26,7 +26,7 @@ export type SignedRecord = {
 }
 
 const keyLengthMax = 256
-/** A registry proof has 2 to 15 KiB (docs/internals/proof.md); two such records fit into a frame of 64 KiB. */
+/** A registry proof has 2 to 15 KiB; two such records fit into a frame of 64 KiB. */
 export const valueBytesMax = 31 * 1024
 const recordBytesMax = 1 + 2 + keyLengthMax + 2 + valueBytesMax + publicKeyBytes + 6 + 6 + signatureBytes
 

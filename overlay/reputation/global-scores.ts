@@ -2,7 +2,7 @@
 //
 // The basis is PowerTrust (Zhou and Hwang, TPDS 18(4), 2007): a random walk over the ratings that looks two steps ahead
 // and returns to the most reputable peers, the power nodes. As published, a clique of liars that rate only each other
-// collects all reputation (docs/decisions/0020-reputation-by-a-changed-powertrust.md). So the walk starts from vetted
+// collects all reputation (docs/design/reputation.md). So the walk starts from vetted
 // peers and returns to them as often as to power nodes, trust that a peer does not give away returns there too, and
 // raters that vouch for bad peers pass on less (`credibility.ts`).
 

@@ -1,4 +1,5 @@
-// Decides which transactions the sequencer of a team accepts, and as whom it executes them (docs/decisions/0049).
+// Decides which transactions the sequencer of a team accepts, and as whom it executes them
+// (docs/design/private-networks.md).
 //
 // The contracts know only the owner of a name, the maker of a claim and the sequencer. A member or key that may act
 // for one of them is given that account as its actor. The block names the actor, and other edges follow it. They can,

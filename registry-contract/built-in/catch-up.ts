@@ -2,7 +2,7 @@
 //
 // A disk that was restored or rolled back looks like any other, so every start counts as a possible rollback. The edge
 // may then lack blocks that it confirmed and promises that it made. At most one edge is assumed to be in that state, so
-// the others still have them (docs/decisions/0031).
+// the others still have them (docs/design/private-networks.md).
 
 import type { ChainPeer } from './blocks.ts'
 

@@ -1,7 +1,7 @@
 // Decides which edge a command may follow, from what each one says about the edges of the network.
 //
 // A removed server can continue the chain alone, and register any number of edges on it. So neither the longer chain
-// nor a majority decides (docs/decisions/0077).
+// nor a majority decides (docs/design/private-networks.md).
 
 import { Fault } from '../../base/fault.ts'
 import type { ChainPeer } from './blocks.ts'

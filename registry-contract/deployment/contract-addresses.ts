@@ -2,7 +2,7 @@
 //
 // The deployment writes one file for each chain. It contains the hash of the code at each address, because a chain may
 // have been started again, or be another one. Deployed contracts cannot change, so the file also says which kind they
-// are. Edges serve the names of every kind, and owners can withdraw their money (docs/decisions/0016).
+// are. Edges serve the names of every kind, and owners can withdraw their money (docs/design/registry.md).
 
 import { Fault } from '../../base/fault.ts'
 import { isPrivateNetwork } from './known-chains.ts'

@@ -1,4 +1,5 @@
-// The further keys with which members of a private network act, and the links that admit them (docs/decisions/0107).
+// The further keys with which members of a private network act, and the links that admit them
+// (docs/design/private-networks.md).
 
 import type { TeamChange } from './team-change.ts'
 

@@ -1,9 +1,9 @@
 // The events from which the registry is built, written as Solidity prints them.
 //
 // Topics are computed from these lines; a test compares the lines with the compiled contracts. Events of the first
-// deployment (docs/decisions/0016) stand beside those of the present one: an edge follows either, and a topic decides
-// which event a log is. Events that change none of names, edges and claims (ERC-721 and ERC-20 transfers, rent, powers)
-// are neither requested nor decoded. The functions that a wallet calls are in deployment/contract-functions.ts.
+// deployment (docs/design/registry.md) stand beside those of the present one: an edge follows either, and a topic
+// decides which event a log is. Events that change none of names, edges and claims (ERC-721 and ERC-20 transfers, rent,
+// powers) are neither requested nor decoded. The functions that a wallet calls are in deployment/contract-functions.ts.
 
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { type Signature, signature } from './abi.ts'

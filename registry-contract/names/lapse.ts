@@ -1,4 +1,4 @@
-// When the entry of an edge in an open network lapses (docs/decisions/0126-an-entry-lapses.md).
+// When the entry of an edge in an open network lapses (docs/design/registry.md).
 //
 // Every change of an entry renews it, except a slash. All times are those of blocks.
 

@@ -1,4 +1,5 @@
-// Who belongs to a private network, and who holds its names and domains. Decision 49 has the reasons.
+// Who belongs to a private network, and who holds its names and domains. docs/design/private-networks.md has the
+// reasons.
 //
 // All of it follows from events of the chain in their order, so an edge that joins later gets the same result. An open
 // network has no such events.

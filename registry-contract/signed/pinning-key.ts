@@ -2,7 +2,7 @@
 //
 // It is an Ed25519 key. The site follows a name that contains the public key, and the owner or the deploy key signs a
 // permit for it (EIP-191). The bearer token holds the private key and the permit. The edge that receives a pin signs a
-// note with it, and every other edge verifies the note. See docs/decisions/0045.
+// note with it, and every other edge verifies the note. See docs/design/content.md.
 //
 // With the token of a team's key, the edge signs the note itself with that key, for the source that the site follows.
 

@@ -1,6 +1,6 @@
 // The owner's signed permission to upload: one root, for one name, until a given time (EIP-191, "personal_sign" in
 // wallets). Without it, an edge would store files for anybody; a registered name costs money, which limits abuse. The
-// signed text is written for the people who see it in a wallet. See docs/decisions/0006.
+// signed text is written for the people who see it in a wallet. See docs/design/content.md.
 
 import { Fault } from '../../base/fault.ts'
 import { type Title, textToSign } from '../../base/signed-texts.ts'

@@ -105,7 +105,7 @@ export function zoneOfRecords(
   const signer = { ...own, sign }
   const site = { ttlS: around.addressTtlS, types: () => siteTypes }
   return {
-    // Compact denial would cost as many signatures, and lose NXDOMAIN (docs/decisions/0034).
+    // Compact denial would cost as many signatures, and lose NXDOMAIN (docs/design/dns.md).
     ...signOnline(unsigned, { denial: 'covering', signer, keySigner: signer, keySets: [], nowS, site }),
     signsServices: true,
     sets: () => signedTransfer(view, sign),

@@ -1,4 +1,4 @@
-// The format of a signed change to the zone of a domain. docs/internals/zones.md explains how changes combine.
+// The format of a signed change to the zone of a domain. docs/design/dns.md explains how changes combine.
 //
 // A change travels as the JSON text that was signed, so no canonical form is needed. Nobody can rewrite a signed
 // change, so every form that a release has written is still read.

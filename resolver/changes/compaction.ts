@@ -1,4 +1,4 @@
-// Lets a log forget the names that keys have removed. docs/internals/zones.md#compaction has the reasons.
+// Lets a log forget the names that keys have removed. docs/design/dns.md#compaction has the reasons.
 //
 // A key's changes form one series for each place where they are made. Only that place knows all of them, so only it
 // ends them: one change states again what the oldest ones still contribute, and a later one declares them ended.

@@ -1,4 +1,4 @@
-// Signs a zone in advance for a server of another team, which gets no key (docs/decisions/0108).
+// Signs a zone in advance for a server of another team, which gets no key (docs/design/backups.md).
 
 import type { Work } from '../../base/work-in-steps.ts'
 import { signingKeyOf } from '../dnssec/dnskey.ts'

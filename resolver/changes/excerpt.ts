@@ -1,4 +1,4 @@
-// An excerpt of a log has the changes that decide some names, without their writes to other names (decision 96).
+// An excerpt of a log has the changes that decide some names, without their writes to other names (docs/design/dns.md).
 //
 // Shortening a change breaks its signature, so an excerpt is only an edge's claim. A proof is the signed changes
 // behind some of its sets.

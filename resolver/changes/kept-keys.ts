@@ -1,4 +1,4 @@
-// Finds the DNSSEC keys that a team keeps in the log of a domain (decision 34).
+// Finds the DNSSEC keys that a team keeps in the log of a domain (docs/design/dns.md).
 
 import { inOrder, type KeptKeys, type Signing } from './change.ts'
 import type { ChangeLog } from './change-log.ts'

@@ -1,7 +1,7 @@
 // What an owner or a tool has changed about the records that edges generate at a name.
 //
 // Overrides are entries of the name's NSEC set, such as `removed. HTTPS`. So they are merged, compacted and undone like
-// records. See decision 94.
+// records. See docs/design/dns.md.
 
 import type { Entry } from './change.ts'
 import type { RecordSet } from './record-sets.ts'

@@ -7,7 +7,7 @@
 // client in the order of cost and price until its demand is met (water-filling), so a client may be split among several
 // edges.
 //
-// Measured with `npm run sim -- selection` (docs/internals/selection.md).
+// Measured with `npm run sim -- selection` (docs/design/steering.md).
 
 import { type EdgePrice, type Price, priceAt, trafficAt } from './load-price.ts'
 

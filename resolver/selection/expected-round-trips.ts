@@ -1,5 +1,5 @@
 // The round trip that the clients of an area can expect to each edge: measured if possible, and otherwise estimated
-// from the distance on the globe and the round trips between edges (docs/internals/clients.md).
+// from the distance on the globe and the round trips between edges (docs/design/steering.md).
 
 import { type Place, shortestMs, usualMs } from '../../base/geography/globe.ts'
 import type { Area } from './areas.ts'

@@ -1,4 +1,4 @@
-// Edits a draft so that transfers show the zone that an update wants. docs/internals/zones.md#dynamic-updates has the
+// Edits a draft so that transfers show the zone that an update wants. docs/design/dns.md#dynamic-updates has the
 // rules.
 
 import type { LogContent } from '../changes/change-log.ts'

@@ -1,4 +1,4 @@
-// Decides whether a caller has a key of a private network. docs/decisions/0076 has the reasons.
+// Decides whether a caller has a key of a private network. docs/design/private-networks.md has the reasons.
 
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../base/bytes.ts'

@@ -1,5 +1,5 @@
-// Every file of a data folder, by what its damage means (decision 0065) and whether a backup contains it. A file in
-// no list is irreplaceable, and fails a test.
+// Every file of a data folder, by what its damage means (docs/design/operation.md) and whether a backup contains it. A
+// file in no list is irreplaceable, and fails a test.
 //
 // A path stands for all files below it, unless a longer path is listed. `*` stands for any part of one name.
 
@@ -140,7 +140,7 @@ const inventoried = [
 
 const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 
-/** Files that only the daily backup brings to a partner. All others in a backup are the state (decision 0129). */
+/** Files that a partner gets only in the daily backup. The rest of a backup is the state (docs/design/backups.md). */
 const daily = [
   // Files of sites, databases, and the lists that belong to them
   'blocks',
@@ -204,7 +204,7 @@ const leftOut = [
   // Includes the data from before an upgrade (cli/commands/upgrade/upgrade-note.ts)
   '.backup-*',
   '.restore',
-  // Temporary bodies, and the saved cache (decision 0100)
+  // Temporary bodies, and the saved cache (docs/design/origins.md)
   'inxt-response-*',
   // Images come from the blocks of their sites, and a container begins with an empty layer
   'hosting/lock',

@@ -1,4 +1,4 @@
-// The state of an edge as a series of changes, of which the first is a whole copy (docs/decisions/0129).
+// The state of an edge as a series of changes, of which the first is a whole copy (docs/design/backups.md).
 //
 //   series   for each change: its length, and a file of age with the gzip of its entries
 //   entry    the length of a header, the header as JSON, and the pieces of the file that the header lists

@@ -1,5 +1,5 @@
 // The mark that `inxt edge restore` leaves in a data folder. While it names the original edge, the folder may be a mere
-// test restore, and must not act for that edge (docs/decisions/0068). An empty mark only delays the first start.
+// test restore, and must not act for that edge (docs/design/backups.md). An empty mark only delays the first start.
 
 import { join } from 'node:path'
 import * as v from 'valibot'

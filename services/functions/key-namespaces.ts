@@ -1,4 +1,4 @@
-// Divides the one store of a site among its KV namespaces (docs/decisions/0081-namespaces-own-their-prefix.md).
+// Divides the one store of a site among its KV namespaces (docs/design/stores.md).
 //
 //   env.SESSIONS, key a          SESSIONS:a
 //   env.KV, key a                a

@@ -1,4 +1,4 @@
-// Decides when an edge migrates a live database without a request from a publisher (decision 0083).
+// Decides when an edge migrates a live database without a request from a publisher (docs/design/stores.md).
 //
 // A command applies migrations before the name changes. Some deployments cannot: `inxt name set --content`, and a
 // printed transaction. Edges finish those, once.

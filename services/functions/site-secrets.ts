@@ -2,7 +2,8 @@
 //
 // They are among the values of a site, but apart from its keys: three edges that the owner admits store them, and every
 // admitted edge reads them over the encrypted channel between edges. So an edge that the owner admits later needs
-// nothing from the owner. On disk, each edge encrypts them with its own identity. docs/decisions/0024 has the reasons.
+// nothing from the owner. On disk, each edge encrypts them with its own identity. docs/design/publishing.md has the
+// reasons.
 
 import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'

@@ -1,4 +1,4 @@
-// The health of origins, records, services and applications (docs/decisions/0088).
+// The health of origins, records, services and applications (docs/design/operation.md).
 //
 //   sources ─► targets ─► prober, at three edges ─► verdicts ─► all edges ─► agreement ─► DNS, reports
 

@@ -80,7 +80,7 @@ export function monthlyPrice(
   return Math.round(price * 1e6) / 1e6
 }
 
-/** Reputation of an unknown edge (docs/internals/reputation.md). */
+/** Reputation of an unknown edge (docs/design/reputation.md). */
 const neutralReputation = 0.6
 
 /** Sorts by distance, and then by price. With half the usual reputation, a machine counts as twice as far away. */

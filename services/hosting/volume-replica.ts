@@ -4,7 +4,7 @@
 // fetch each copy. This is Raft with copies in place of a log: a copy is committed once a majority has it in the
 // holder's epoch, and only a machine with every committed copy can win the lease. Each copy names the members, which
 // change one at a time (Ongaro, "Consensus: Bridging Theory and Practice", §4.1).
-// See docs/decisions/0043-responses-wait-for-a-copy.md.
+// See docs/design/containers.md.
 
 import * as v from 'valibot'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'

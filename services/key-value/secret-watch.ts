@@ -1,7 +1,7 @@
 // Tells whether the replicas still have the secrets that this edge has read, so that no request has to ask them.
 //
 // Each edge counts the changes of the secrets that it stores. Sites share a fixed number of counters, so one small
-// request to an edge covers all sites. docs/decisions/0024 has the reasons.
+// request to an edge covers all sites. docs/design/publishing.md has the reasons.
 
 import { crc32 } from 'node:zlib'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'

@@ -1,5 +1,5 @@
 // How much the stores in one file may grow. Three limits apply: that of each store, that of the edge, and in an open
-// network the share of an owner. All count bytes in use, and only refuse growth (decision 63).
+// network the share of an owner. All count bytes in use, and only refuse growth (docs/design/stores.md).
 
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'

@@ -1,4 +1,4 @@
-// Partners: two private networks keep each other's zones and static sites online (docs/decisions/0108).
+// Partners: two private networks keep each other's zones and static sites online (docs/design/backups.md).
 //
 //   owner: plan ─► offers, signed zones, page checks ─► host: copies ─► table ─► DNS and HTTP
 

@@ -1,4 +1,4 @@
-// Decides which stored content a member, a key or a site may read and publish. docs/decisions/0084 has the reasons.
+// Decides which stored content a member, a key or a site may read and publish. docs/design/content.md has the reasons.
 //
 // A CID gives no right. A block may be used if it is part of a version of the user's sites or of a public version, or
 // if the user has uploaded its bytes. An edge remembers the uploads that it has checked, and confirms them to others.

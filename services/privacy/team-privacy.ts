@@ -1,4 +1,4 @@
-// What an unauthenticated client can read from a network that is a team. docs/decisions/0052 has the reasons.
+// What an unauthenticated client can read from a network that is a team. docs/design/content.md has the reasons.
 //
 // There is one rule for blocks: anybody gets those of public versions (version-visibility.ts). Edges and members get
 // more (content-rights.ts) over the encrypted channel, which proves an edge's key and binds a member's grant.

@@ -1,7 +1,8 @@
 // What an edge remembers of purges across a restart, and whether that is enough to use its saved responses.
 //
 // Other edges accept purges while this one is down. Their counts reveal those purges only if no count was lost. So each
-// edge reports the id of its run, and the id of its history, which changes if it loses its counts (decision 0100).
+// edge reports the id of its run, and the id of its history, which changes if it loses its counts
+// (docs/design/origins.md).
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'

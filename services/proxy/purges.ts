@@ -3,7 +3,7 @@
 // The edge that accepts a purge sends it to every member. An edge that serves origins also compares its counts of
 // purges with two others each second, and empties the cache of a site of which it has missed one. Each comparison is a
 // lease: once that has run out, as after a pause of the process, requests wait for the next comparison. A restarted
-// edge uses its saved responses only after it has caught up (purge-history.ts). docs/decisions/0035 has the reasons.
+// edge uses its saved responses only after it has caught up (purge-history.ts). docs/design/origins.md has the reasons.
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'

@@ -1,7 +1,7 @@
 // The reputation of each edge: what this edge experienced with it, and what others report.
 //
 // Edges publish their experience as signed records, and each edge computes the result from all of them
-// (docs/internals/reputation.md). Excluded edges are left out of DNS answers and are not asked for content.
+// (docs/design/reputation.md). Excluded edges are left out of DNS answers and are not asked for content.
 
 import { isDeepStrictEqual } from 'node:util'
 import { dateOf, realClock } from '../../base/io/clock.ts'

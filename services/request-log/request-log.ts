@@ -1,4 +1,4 @@
-// The request log: stores the lines of the workers, and shows them to the team of a site (decision 0073).
+// The request log: stores the lines of the workers, and shows them to the team of a site (docs/design/http.md).
 
 import type { QueryOf } from '../../base/api/route.ts'
 import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'

@@ -1,7 +1,7 @@
 // The rules of a site, which outlive its versions, and the routes that read and change them.
 //
 // A rule never changes: it is added once and removed once. Rules have no order, because their actions have one. So the
-// changes of two colleagues never conflict (docs/decisions/0071).
+// changes of two colleagues never conflict (docs/design/publishing.md).
 
 import * as v from 'valibot'
 import { defineRoutes } from '../../base/api/route.ts'

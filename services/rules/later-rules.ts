@@ -1,5 +1,5 @@
 // Rules of later releases. A signature covers the hash of any JSON, so an edge verifies, stores and passes on a rule
-// that it cannot apply (docs/decisions/0114).
+// that it cannot apply (docs/design/operation.md).
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'

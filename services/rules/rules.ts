@@ -1,4 +1,4 @@
-// The rules that are in force for each site at this edge. docs/decisions/0071 has the reasons.
+// The rules that are in force for each site at this edge. docs/design/publishing.md has the reasons.
 
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../base/bytes.ts'

@@ -1,7 +1,7 @@
 // Explains a DNS answer: which edges a client gets for a site, and why not others.
 //
 // The addresses come from the responder itself, so they include what an owner signed. Round trips are those of a whole
-// area, so nothing is said about a single client (docs/internals/clients.md).
+// area, so nothing is said about a single client (docs/design/steering.md).
 
 import type { WhyResponse } from '../../base/api/edge.ts'
 import type { SelectionReason } from '../../base/api/selection-reasons.ts'

@@ -4,7 +4,7 @@
 // without rules costs a few look-ups.
 //
 // Verdicts can be wrong about many edges at once, so they leave an answer two addresses
-// (docs/decisions/0067-one-verdict-from-probes.md).
+// (docs/design/reputation.md).
 
 import { LRUCache } from 'lru-cache'
 import { isListed } from '../../base/edge-list.ts'

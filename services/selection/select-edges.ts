@@ -4,7 +4,7 @@
 //   query ─► map? ─► plan? ─► area, by the survey? ─► distance from this edge ─► answer
 //
 // An answer never waits for another edge. Only reports of registered edges count. They affect which edges a client
-// gets, never the content of a name (docs/internals/clients.md, docs/internals/selection.md).
+// gets, never the content of a name (docs/design/steering.md).
 
 import type { EdgeLocation } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'

@@ -1,4 +1,4 @@
-// Revokes in the contract the invitations that have ended with a device (docs/decisions/0107).
+// Revokes in the contract the invitations that have ended with a device (docs/design/private-networks.md).
 //
 // Edges refuse them anyway, but they would count toward the contract's limit of open invitations.
 

@@ -1,4 +1,5 @@
-// The edges that the sites of an open network trust with their secrets, code, data, origins and keys (decision 128).
+// The edges that the sites of an open network trust with their secrets, code, data, origins and keys
+// (docs/design/publishing.md).
 //
 // Each owner of a name has one signed list. A private network trusts all its servers, and has no lists.
 

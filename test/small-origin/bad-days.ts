@@ -7,7 +7,7 @@ type Visit = (path: string) => Promise<string>
 
 const scraperRequests = 200
 const visits = 30
-/** An edge lets one page's worth of requests pass, in addition to the first six (decision 99). */
+/** An edge lets one page's worth of requests pass, in addition to the first six (docs/design/origins.md). */
 const unslowedPages = 110
 
 export function summary(timesMs: readonly number[]): string {

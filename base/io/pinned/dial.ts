@@ -1,4 +1,4 @@
-// Opens TLS to an edge that is known by its registered key (docs/decisions/0074).
+// Opens TLS to an edge that is known by its registered key (docs/design/private-networks.md).
 //
 // Both ports of an edge accept pinned TLS. Behind a web server or a corporate proxy, it runs inside an HTTP upgrade.
 

@@ -1,4 +1,5 @@
-// The certificates of pinned TLS (docs/decisions/0074). Each only carries an Ed25519 key, which the handshake proves.
+// The certificates of pinned TLS (docs/design/private-networks.md). Each only carries an Ed25519 key, which the
+// handshake proves.
 //
 // Node.js has no raw public keys (RFC 7250), and our library for X.509 is too large to load in every command.
 

@@ -1,4 +1,4 @@
-// The one connection that the concurrent requests of a command to an edge share (docs/decisions/0098).
+// The one connection that the concurrent requests of a command to an edge share (docs/design/private-networks.md).
 
 import { setImmediate } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'

@@ -1,4 +1,4 @@
-// `inxt edge backup --partner`, and the process in which a running edge calls it each day (docs/decisions/0056).
+// `inxt edge backup --partner`, and the process in which a running edge calls it each day (docs/design/backups.md).
 
 import { type ExecFileException, execFile } from 'node:child_process'
 import { join, resolve } from 'node:path'

@@ -1,5 +1,5 @@
-// The upgrade of an edge, whether `inxt edge upgrade` or a new container has replaced its program (decision 0079). The
-// first start of a release saves the data, and gets ready only after a smoke test.
+// The upgrade of an edge, whether `inxt edge upgrade` or a new container has replaced its program
+// (docs/design/operation.md). The first start of a release saves the data, and gets ready only after a smoke test.
 
 import { existsSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'

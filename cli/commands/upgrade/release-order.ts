@@ -1,4 +1,4 @@
-// A network mixes only with the previous release, and goes back only to that one (docs/decisions/0115).
+// A network mixes only with the previous release, and goes back only to that one (docs/design/operation.md).
 
 import * as v from 'valibot'
 import { edgeApi } from '../../../base/api/edge.ts'

@@ -1,4 +1,5 @@
-// Restarts the edge with a new release, and goes back if that fails and no data would be lost (decision 0079).
+// Restarts the edge with a new release, and goes back if that fails and no data would be lost
+// (docs/design/operation.md).
 
 import { Fault } from '../../../base/fault.ts'
 import { logHint } from '../edge/systemd-service.ts'

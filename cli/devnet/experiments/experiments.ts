@@ -1,4 +1,4 @@
-// The experiments of a devnet: which can begin, on which edges, and how they end (docs/decisions/0133).
+// The experiments of a devnet: which can begin, on which edges, and how they end (docs/design/code.md).
 //
 // An edge is in one experiment at most, so that each result has one cause.
 

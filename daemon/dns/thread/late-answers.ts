@@ -1,5 +1,5 @@
 // Delays the answers of an edge that may be cut off. Resolvers prefer the fastest name server, so they turn to the
-// others. If those are dead, the late answer still arrives (docs/internals/membership.md).
+// others. If those are dead, the late answer still arrives (docs/design/membership.md).
 
 import type { Clock } from '../../../base/io/clock.ts'
 import type { Respond } from '../../../resolver/authoritative/responder.ts'

@@ -1,4 +1,4 @@
-// The messages between the main thread and the DNS thread (docs/internals/dns-thread.md).
+// The messages between the main thread and the DNS thread (docs/design/dns.md).
 
 import type { OpenSocket } from '../../../base/io/inherited-sockets.ts'
 import { topic } from '../../../base/io/threads/link.ts'

@@ -1,4 +1,4 @@
-// A row of the table of operations (decision 47), and the inputs that rows share.
+// A row of the table of operations (docs/design/code.md), and the inputs that rows share.
 
 import * as v from 'valibot'
 import type { Infer } from '../../../base/schema.ts'

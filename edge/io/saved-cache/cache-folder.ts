@@ -1,4 +1,4 @@
-// The folder of the saved cache, and the manifest that makes its files valid (decision 0100).
+// The folder of the saved cache, and the manifest that makes its files valid (docs/design/origins.md).
 //
 //   blocks/half/response-cache.json      the manifest
 //   inxt-response-cache/<generation>/

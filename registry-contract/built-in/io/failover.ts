@@ -1,4 +1,4 @@
-// Begins a new term of the built-in chain with this edge as its sequencer (docs/decisions/0031).
+// Begins a new term of the built-in chain with this edge as its sequencer (docs/design/private-networks.md).
 
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { type ChainPeer, compareTerms, type Term } from '../blocks.ts'

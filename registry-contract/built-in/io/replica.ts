@@ -2,7 +2,7 @@
 //
 // Each edge keeps a request (exchange.ts) open at the sequencer, where the next one confirms what the last one
 // delivered. It also asks all other edges now and then, and often while changes wait. Only a failover begins a
-// term (docs/decisions/0031): that of an operator, or one on which all other edges agree.
+// term (docs/design/private-networks.md): that of an operator, or one on which all other edges agree.
 
 import type { Envelope } from '../../../base/api/chain.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'

@@ -1,5 +1,5 @@
 // Compares the chain with servers that it does not name. A backup may be older than all present edges of the network,
-// and would otherwise go on as a second network (docs/decisions/0031).
+// and would otherwise go on as a second network (docs/design/private-networks.md).
 
 import { withoutFault } from '../../../base/fault.ts'
 import { commonHeight, compareTerms, isAhead } from '../blocks.ts'

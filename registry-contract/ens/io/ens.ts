@@ -2,7 +2,7 @@
 //
 // The contracts are executed here, on state that is proved against a trusted block. That works for every resolver
 // contract, whatever its storage looks like. If a contract cannot be executed here, or if no endpoint offers proofs,
-// a majority of the endpoints must return the same result (docs/decisions/0046).
+// a majority of the endpoints must return the same result (docs/design/registry.md).
 
 import { Interface } from 'ethers/abi'
 import { dnsEncode, namehash } from 'ethers/hash'

@@ -1,7 +1,7 @@
 // Finds the shop of a network (TokenShop.sol), and encodes its calls.
 //
 // The address follows from the shop's code, the token and the treasury (CREATE2, EIP-1014). So no profile or edge has
-// to name it, and no other code can be at that address (docs/decisions/0127).
+// to name it, and no other code can be at that address (docs/design/payments.md).
 
 import { AbiCoder, Interface } from 'ethers/abi'
 import { getCreate2Address } from 'ethers/address'

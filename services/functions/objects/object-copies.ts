@@ -1,4 +1,4 @@
-// The objects of one space at this edge, and their copies at others. docs/internals/objects.md explains the protocol.
+// The objects of one space at this edge, and their copies at others. docs/design/stores.md explains the protocol.
 //
 // The first edges of the site by rendezvous hashing are its replicas. Each reads the index, and stores all parts.
 

@@ -1,7 +1,7 @@
 // Requests to the API server of a cluster.
 //
 // The official client reads the kubeconfig, authenticates, and opens the streams of commands. Its generated classes for
-// each kind are left out, because they have 25 MB of code (docs/decisions/0044-a-cluster-is-one-machine.md).
+// each kind are left out, because they have 25 MB of code (docs/design/containers.md).
 
 import type { IncomingMessage } from 'node:http'
 import { Agent, type RequestOptions, request } from 'node:https'

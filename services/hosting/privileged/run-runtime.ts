@@ -1,4 +1,4 @@
-// The hosting runtime: a process of root that manages containers and volumes for one edge (docs/decisions/0061).
+// The hosting runtime: a process of root that manages containers and volumes for one edge (docs/design/containers.md).
 
 import { execFileSync } from 'node:child_process'
 import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises'

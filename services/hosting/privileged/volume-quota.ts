@@ -1,4 +1,4 @@
-// Applies the limit of an application's volumes to the size of their files (docs/decisions/0080).
+// Applies the limit of an application's volumes to the size of their files (docs/design/containers.md).
 //
 // A quota of btrfs also counts the overwritten parts of extents, of which a database has many. So the quota is larger
 // than the limit, and refuses all writes while the measured files exceed the limit.

@@ -1,4 +1,4 @@
-// Finds the migrations that a restore has undone, so that no deployment repeats them (decision 0083).
+// Finds the migrations that a restore has undone, so that no deployment repeats them (docs/design/stores.md).
 
 import { isFault, withoutFault } from '../../../base/fault.ts'
 import type { RestorePoint } from './database-operations.ts'

@@ -1,4 +1,5 @@
-// Keeps a Valkey or Redis within the limits of its store, without losing a value of a KV namespace (decision 63).
+// Keeps a Valkey or Redis within the limits of its store, without losing a value of a KV namespace
+// (docs/design/stores.md).
 //
 // The engine's own eviction takes any key that its policy covers. So it is on only while all those belong to Redis
 // clients, and the limit in force is the site's own. In a store with both kinds, the edge evicts the clients' keys.

@@ -1,7 +1,7 @@
 // Chooses the one edge that calls the webhook and the heartbeat, and repeats a message that was not taken.
 //
 // In each round, an edge asks the others for their reports. No election is needed: all sort the same reports in the
-// same way. The chain is not used, so this works while the sequencer is dead. See docs/decisions/0057.
+// same way. The chain is not used, so this works while the sequencer is dead. See docs/design/operation.md.
 
 import { hash, randomUUID } from 'node:crypto'
 import * as v from 'valibot'

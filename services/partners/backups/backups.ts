@@ -1,4 +1,4 @@
-// The encrypted backups of all partnerships, in both directions (docs/decisions/0117 and 0129).
+// The encrypted backups of all partnerships, in both directions (docs/design/backups.md).
 
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'

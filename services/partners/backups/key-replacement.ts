@@ -1,4 +1,4 @@
-// Finds out when an owner needs a new recovery key, and replaces the key at its host (docs/decisions/0117).
+// Finds out when an owner needs a new recovery key, and replaces the key at its host (docs/design/backups.md).
 
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../../base/fault.ts'

@@ -1,5 +1,5 @@
 // The recovery key is the seed of a partnership, written as an identity of age (https://c2sp.org/age). It thus decrypts
-// the backups, proves the owner to the host, and verifies what the host returns (docs/decisions/0117).
+// the backups, proves the owner to the host, and verifies what the host returns (docs/design/backups.md).
 
 import { hash } from 'node:crypto'
 import { bech32 } from '@scure/base'

@@ -1,4 +1,4 @@
-// Keeps the encrypted state current at one edge of a host (docs/decisions/0129).
+// Keeps the encrypted state current at one edge of a host (docs/design/backups.md).
 
 import { createHash, type Hash } from 'node:crypto'
 import { isFault } from '../../../base/fault.ts'

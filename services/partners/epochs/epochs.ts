@@ -1,4 +1,4 @@
-// An epoch is the number that a confirmed restore gives to an edge (docs/decisions/0130). The edge signs it with its
+// An epoch is the number that a confirmed restore gives to an edge (docs/design/backups.md). The edge signs it with its
 // identity, so those who keep it for the team cannot make up a higher one.
 
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'

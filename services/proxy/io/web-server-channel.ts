@@ -1,4 +1,4 @@
-// Lets all edges reach a web server that listens on loopback behind one of them (docs/decisions/0105).
+// Lets all edges reach a web server that listens on loopback behind one of them (docs/design/operation.md).
 //
 //   visitor ─► any edge ─► channel ─► the edge in front ─► 127.0.0.81
 

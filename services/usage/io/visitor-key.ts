@@ -1,4 +1,4 @@
-// The secret with which all edges hash visitors, so that their sketches can be merged (decision 0102).
+// The secret with which all edges hash visitors, so that their sketches can be merged (docs/design/http.md).
 //
 // Every edge creates a key, and replaces it with an older one when it learns of one. Each day's secret is the hash of
 // that of the day before, so the edges agree without talking, and none can compute a past secret.
