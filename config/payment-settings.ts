@@ -11,8 +11,7 @@ export const paymentSettings = {
     pattern: new RegExp(`^$|^${price}(,${price})*$`),
     expected: 'prices in INXT such as gb=0.01,gb-month=0.02,million-requests=0.3,cpu-hour=0.05, or empty',
     description: 'Prices that sites pay for sent and stored data, requests, and CPU time.',
-    advice:
-      'Empty means free. Sites of the owner of the edge are always free (docs/open-networks/payments.md).',
+    advice: 'Empty means free. Sites of the owner of the edge are always free (docs/features/payments.md).',
   },
   'payments.credit': {
     default: '',

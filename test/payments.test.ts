@@ -1,4 +1,4 @@
-// What docs/open-networks/payments.md promises, with the production figures and the real contracts. The tests share
+// What docs/features/payments.md promises, with the production figures and the real contracts. The tests share
 // one chain, and each has owners of its own.
 
 import assert from 'node:assert/strict'
@@ -123,7 +123,7 @@ describe('payments', () => {
   }
   /** Runs the commands whose output a section of the guide shows. */
   async function follow(section: string, options: readonly string[]): Promise<void> {
-    for (const step of await stepsIn('open-networks/payments.md', section)) {
+    for (const step of await stepsIn('features/payments.md', section)) {
       if (step.output === undefined) continue
       const args = step.command.replace(/^(sudo )?inxt /, '').split(' ')
       assertOutput(step, (await commands.run([...args, ...options])).stdout)

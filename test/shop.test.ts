@@ -23,7 +23,7 @@ import { type CommandProcess, startCommandProcess } from './e2e/command-process.
 import { assertOutput, stepsIn } from './manual/examples.ts'
 
 const one = 10n ** 18n
-const page = 'open-networks/handing-over.md'
+const page = 'open-networks/founding.md'
 /** Numbers of accounts. Those from 10 on have nothing. */
 const [heir, founder, stranger, pauper] = [1, 9, 10, 11]
 

@@ -1,4 +1,4 @@
-// Finds and reads the teams of an open network (docs/open-networks/teams.md).
+// Finds and reads the teams of an open network (docs/open-networks/names.md).
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'

@@ -205,6 +205,6 @@ describe('access to a site', { timeout: 700_000 }, () => {
     await succeed('name', 'register', 'mysite', '--yes')
     for (const section of ['Renew', 'Hand over the data', 'Transfer'])
       await follow('names.md', section, 'welcome')
-    await follow('teams.md', 'Create a team', 'mysite')
+    await follow('names.md', 'Create a team', 'mysite')
   })
 })
