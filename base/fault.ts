@@ -79,7 +79,7 @@ export const faultCodes = {
   ],
   'function/limited': [
     'The functions of the site have used up their share of the edge, or wait for another edge.',
-    'Try again in a few seconds. docs/reference/functions.md lists the limits.',
+    'Try again in a few seconds. docs/features/functions.md lists the limits.',
   ],
   'function/unavailable': ['This edge does not run functions.', 'Use another edge.'],
   'app/failed': [

@@ -9,7 +9,7 @@ export const hostingSettings = {
     description:
       'Whether this machine runs other users’ applications in containers, with the engine in hosting.engine.',
     advice:
-      '`sudo inxt edge join --hosting` turns it on, and installs what is needed (docs/operating/hosting.md).',
+      '`sudo inxt edge join --hosting` turns it on, and installs what is needed (docs/features/container-hosts.md).',
   },
   'hosting.engine': {
     default: 'podman',
@@ -18,7 +18,7 @@ export const hostingSettings = {
     expected: 'podman or kubernetes',
     description: 'What runs the containers: Podman on this machine, which needs Linux, or a cluster.',
     advice:
-      'docs/operating/kubernetes.md says what a cluster needs. Volumes do not move to the other engine.',
+      'docs/features/container-hosts.md says what a cluster needs. Volumes do not move to the other engine.',
   },
   'hosting.processors': {
     default: 1,

@@ -53,7 +53,7 @@ export function addHosting(program: Command): void {
 
   example(changing(app.command('deploy')).option(...trustOption), 'inxt app deploy compose.yaml myapp')
     .description('run the services of a Compose file on the nearest machines that fit')
-    .argument('<file>', 'Compose file; docs/publishing/compose.md says what it may contain')
+    .argument('<file>', 'Compose file; docs/features/compose.md says what it may contain')
     .argument(...nameArg)
     .option(...nearOption)
     .addOption(

@@ -375,7 +375,7 @@ function describe(
     if (!isFault(error, 'bytes/malformed')) throw error
     // The owner has never seen the published files that the beginning of the message names.
     throw new Fault('config/invalid', error.message.replace(/^.*?: /, 'the application cannot run: '), {
-      hint: 'Correct the Compose file. docs/reference/applications.md lists its limits.',
+      hint: 'Correct the Compose file. docs/features/containers.md lists its limits.',
     })
   }
 }

@@ -13,7 +13,7 @@ import { ChunkReader, chunkCount } from '../../content/io/file-chunks.ts'
 import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
 import { readPage, startTags } from './page-links.ts'
 
-export const formAdvice = 'Send the form to a function, as docs/publishing/forms.md shows.'
+export const formAdvice = 'Send the form to a function, as docs/features/forms.md shows.'
 
 /** Fewer pages are read sooner than the list of checked ones is written. */
 const rememberedMin = 50

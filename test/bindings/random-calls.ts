@@ -1,4 +1,4 @@
-// Seeded calls for worker.mjs. They avoid the differences that docs/reference/functions.md lists, and the places where
+// Seeded calls for worker.mjs. They avoid the differences that docs/features/functions.md lists, and the places where
 // miniflare departs from Cloudflare's manual or from RFC 9110: responses without a lifetime, and conditions or ranges
 // that are combined or meet another status than 200. Miniflare also compresses a body with Content-Encoding twice.
 

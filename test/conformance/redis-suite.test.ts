@@ -17,7 +17,7 @@ import { withRegistries } from '../private-network.ts'
 import { toolsMissing } from '../tools.ts'
 import { linkRedisServer } from './redis-program.ts'
 
-/** What fails, with the reason. docs/reference/stores.md lists the commands that are refused. */
+/** What fails, with the reason. docs/features/stores.md lists the commands that are refused. */
 const refused: Readonly<Record<string, readonly RegExp[]>> = {
   'there are no lists and sets, which these tests use beside strings': [
     /^MGET against non-string key/,

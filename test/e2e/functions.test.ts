@@ -69,7 +69,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
 
   test('the contact form of the manual saves messages, but not those of bots', async () => {
     const url = await siteOf({
-      ...(await filesIn('publishing/forms.md')),
+      ...(await filesIn('features/forms.md')),
       'functions/saved.js': `export const onRequest = async ({ env: { KV } }) =>
         Response.json(await Promise.all((await KV.list()).keys.map(({ name }) => KV.get(name, 'json'))))`,
     })
@@ -345,15 +345,15 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const folder = await folderOf({ 'mysite/index.html': '<h1>Hello</h1>' })
     const setting = { folder, network: await devnet.network(), data: join(place.folder, '.inxt') }
     await runExample('open-networks/names.md', 'Register', setting)
-    await writeFiles(folder, await filesIn('publishing/functions.md'))
-    await runExample('publishing/functions.md', 'An example', setting)
-    await runExample('publishing/key-value-store.md', 'Read a value', setting)
-    await writeFiles(join(folder, 'mysite'), await filesIn('publishing/forms.md'))
-    await runExample('publishing/forms.md', 'Send and read a message', setting)
-    await writeFiles(folder, await filesIn('publishing/databases.md'))
-    await runExample('publishing/databases.md', 'An example', setting)
-    await runExample('publishing/databases.md', 'Restore points', setting)
-    await runExample('publishing/discovery.md', 'Register', setting)
+    await writeFiles(folder, await filesIn('features/functions.md'))
+    await runExample('features/functions.md', 'An example', setting)
+    await runExample('features/stores.md', 'Read a value', setting)
+    await writeFiles(join(folder, 'mysite'), await filesIn('features/forms.md'))
+    await runExample('features/forms.md', 'Send and read a message', setting)
+    await writeFiles(folder, await filesIn('features/databases.md'))
+    await runExample('features/databases.md', 'An example', setting)
+    await runExample('features/databases.md', 'Restore points', setting)
+    await runExample('features/discovery.md', 'Register', setting)
   })
 
   // This test kills edges, so it comes last.

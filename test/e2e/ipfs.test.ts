@@ -107,7 +107,7 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
   const untilAllShow = (name: string, text: string) =>
     until(`every edge shows ${text}`, 120_000, () => allShow(name, text).then(() => true))
 
-  const guide = (section: string) => stepsIn('publishing/ipfs.md', section)
+  const guide = (section: string) => stepsIn('features/ipfs.md', section)
   /** Runs a command of the guide, with `values` in place of its placeholders, and compares the output. */
   async function follow(step: Step, values: Record<string, string> = {}): Promise<string> {
     const [program, ...args] = step.command

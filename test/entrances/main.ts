@@ -88,12 +88,12 @@ async function follow(page: string, section: string): Promise<Ran> {
 }
 
 test('the machine is listed as in the guide', async () => {
-  await follow('operating/hosting.md', 'Check the capacity')
+  await follow('features/container-hosts.md', 'Check the capacity')
 })
 
 test('deploy names its choices and limits, and refuses to lose what a service writes', async () => {
   await write({ 'compose.yaml': composeWith('') })
-  const refused = await follow('publishing/compose.md', 'Files and folders')
+  const refused = await follow('features/compose.md', 'Files and folders')
   assert.match(refused.stderr, /visitors reach web:8000, and not api:8000.*it can write to .\/uploads.*:ro/s)
   await write({ 'compose.yaml': composeWith(options) })
   const { entrances, notes } = await json<DeployedApplication>('ada', 'app deploy compose.yaml shop')
@@ -106,7 +106,7 @@ test('deploy names its choices and limits, and refuses to lose what a service wr
     'api: at most 32 MiB of memory',
   ])
   await until('the status is that of the guide', 60_000, () =>
-    follow('publishing/hosting.md', 'Check an application'),
+    follow('features/containers.md', 'Check an application'),
   )
 })
 
@@ -125,7 +125,7 @@ test('a volume begins with its folder, and keeps what was written', async () => 
   assert.equal((await exec('cat /uploads/first.txt')).stdout, 'from the folder\n')
   assert.equal((await exec('touch /uploads/new /data/new')).code, 0)
   await write({ 'compose.yaml': composeWith(options).replace('WHO=web', 'WHO=next') })
-  await follow('publishing/compose.md', 'Ingresses')
+  await follow('features/compose.md', 'Ingresses')
   assert.match(`${(await fetchSite(edges[0]!, `shop.${suffix}`, '/cgi-bin/who')).body}`, /^next /)
   assert.equal((await exec('cat /uploads/new /data/new')).code, 0)
 })

@@ -340,7 +340,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'daemon/partners',
       'client/partners',
       'resolver',
-      'docs/operating/partners.md',
+      'docs/features/partners.md',
       'services/backups',
     ],
     debian: ['spfquery', 'tcpdump'],
@@ -354,7 +354,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'services/backups',
       'services/recovery',
       'cli/commands/backups',
-      'docs/operating/recovery.md',
+      'docs/features/partners-recovery.md',
     ],
   },
   'domain-moves': {
@@ -392,9 +392,9 @@ export const suites: Readonly<Record<string, Suite>> = {
     usualS: 98,
     covers: [
       ...hosting,
-      'docs/operating/hosting.md',
-      'docs/publishing/hosting.md',
-      'docs/publishing/compose.md',
+      'docs/features/container-hosts.md',
+      'docs/features/containers.md',
+      'docs/features/compose.md',
     ],
   },
   recipes: {

@@ -22,7 +22,7 @@ type Internal =
 
 type Row = readonly [what: string, atTheLimit: string]
 
-const seeFunctions = 'see [functions](../publishing/functions.md#limits)'
+const seeFunctions = 'see [functions](../features/functions.md#limits)'
 
 const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<NumberName, Row>> = {
   'store.bytesMax': ['versions and objects of all sites', 'publications are refused, and objects from 75 %'],

@@ -1,4 +1,4 @@
-// `npm run test:long -- recovery`: docs/operating/recovery.md with the installed package, whose edges run without root.
+// `npm run test:long -- recovery`: docs/features/partners-recovery.md with the installed package, without root.
 
 import assert from 'node:assert/strict'
 import { openOutsideWorld } from '../bed/outside-world.ts'
@@ -38,7 +38,7 @@ const prints = (server: Server, line: string, expected: RegExp) =>
     assert.match((await server.run(line)).stdout, expected)
     return true
   })
-const example = async (section: string) => (await stepsIn('operating/recovery.md', section))[0]!
+const example = async (section: string) => (await stepsIn('features/partners-recovery.md', section))[0]!
 /** Compares output with the manual, which has other addresses and another name for the partner. */
 const assertShown = (step: Step, text: string): void =>
   assertOutput(step, text.replaceAll(partner, 'cdn.example.net').replaceAll('198.18.0.', '203.0.113.'))
@@ -107,7 +107,7 @@ await run(lost, 'inxt key new leaked --site blog')
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
 const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
 const [oldKey] = /AGE-SECRET-KEY-\w+/.exec(added)!
-const [add, list] = await stepsIn('operating/partners.md', 'Begin')
+const [add, list] = await stepsIn('features/partners.md', 'Begin')
 assertShown(add!, added)
 await until('the list shows the first backup', 90_000, async () => {
   assertShown(list!, (await lost.run(list!.command)).stdout)
@@ -203,7 +203,7 @@ assert.match(await run(empty, statusOf('blog', 'leak.txt')), /^HTTP\S+ 451/)
 for (const path of ['', 'leak.txt', '']) assert.match(await run(empty, statusOf('news', path)), /^HTTP\S+ 5/)
 await run(empty, 'mkdir -p news && echo again >news/index.html && inxt publish news news --make-public --yes')
 await prints(empty, statusOf('news', 'leak.txt'), /^HTTP\S+ 404/)
-const correction = (await stepsIn('operating/recovery.md', 'Restore a lost server')).at(-1)!
+const correction = (await stepsIn('features/partners-recovery.md', 'Restore a lost server')).at(-1)!
 await run(empty, correction.command.replaceAll('203.0.113.', '198.18.0.'))
 await prints(host, `dig +short @${knot.address} shop.example.org TXT`, new RegExp(empty.address))
 await prints(empty, 'inxt doctor', /Visitors are served[\s\S]*a backup has left this disk/)

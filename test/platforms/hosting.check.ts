@@ -36,7 +36,7 @@ describe('applications under systemd', () => {
   }
 
   async function follow(section: string): Promise<string> {
-    const commands = await commandsIn('operating/hosting.md', section)
+    const commands = await commandsIn('features/container-hosts.md', section)
     return machine.run(
       commands
         .filter(line => !/network create|INVITATION/.test(line))

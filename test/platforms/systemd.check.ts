@@ -153,7 +153,7 @@ describe('under systemd', () => {
   })
 
   test('the unit of the manual keeps a tunnel running', async () => {
-    const page = await readFile(join(projectRoot, 'docs/publishing/discovery.md'), 'utf8')
+    const page = await readFile(join(projectRoot, 'docs/features/discovery.md'), 'utf8')
     await writeFile(shared('inxt-tunnel.service'), /^```ini\n(.*?)^```/ms.exec(page)![1]!)
     await using _server = createServer((_, response) => response.end('tunnelled')).listen(8000, '127.0.0.1')
     // Debian's installer writes this line, and the empty system lacks it.

@@ -1,4 +1,4 @@
-// Rule 35: the only server burns, and the team restores it from the partner, as docs/operating/recovery.md says.
+// Rule 35: the only server is lost, and the team restores it as docs/features/partners-recovery.md says.
 // Rule 37: when the old server comes back, it stays out.
 
 import { readFileSync } from 'node:fs'

@@ -104,7 +104,7 @@ async function downloadState(
 }
 
 const timeoutMs = 60_000
-const exportHint = 'Its team can export your zones and public sites: see docs/operating/recovery.md.'
+const exportHint = 'Its team can export your zones and public sites: see docs/features/partners-recovery.md.'
 
 async function edgesOf(partner: string): Promise<EdgeEndpoint[]> {
   const { hostname = '', port = '' } =

@@ -11,7 +11,10 @@ test('the warning of an older state says what to do about signed zones', () => {
 })
 
 test('the report says that later databases are empty, as the manual shows', async () => {
-  const manual = await readFile(new URL('../../../docs/operating/recovery.md', import.meta.url), 'utf8')
+  const manual = await readFile(
+    new URL('../../../docs/features/partners-recovery.md', import.meta.url),
+    'utf8',
+  )
   const lines = dailyDataLines('…')
   assert.match(lines.join(' '), /database that was created later is empty/)
   for (const line of lines) assert.ok(manual.includes(line), line)

@@ -33,7 +33,7 @@ export async function checkHosting(
     const { what, isGood } = await checkCluster(settings)
     return isGood
       ? ok(name, what)
-      : warning(name, what, 'Follow docs/operating/kubernetes.md, or set hosting.run to off.')
+      : warning(name, what, 'Follow docs/features/container-hosts.md, or set hosting.run to off.')
   }
   const tooOld = await podmanProblem()
   if (tooOld !== undefined) return warning(name, tooOld, podmanHint)

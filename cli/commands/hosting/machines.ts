@@ -44,7 +44,7 @@ export async function machines(options: MachinesOptions): Promise<void> {
   }
   if (found.length === 0) {
     terminal.line('\n  No machine of this network runs applications of others.')
-    terminal.line('  Operators can offer theirs: docs/operating/hosting.md\n')
+    terminal.line('  Operators can offer theirs: docs/features/container-hosts.md\n')
     return
   }
   printMachines(terminal, found, !isPrivateNetwork(await addressesOf(network)))

@@ -1,4 +1,4 @@
-# The rights of an edge that offers this cluster as a machine (docs/operating/kubernetes.md):
+# The rights of an edge that offers this cluster as a machine (docs/features/container-hosts.md):
 #   kubectl apply -f deploy/kubernetes/hosting/rights.yaml
 apiVersion: v1
 kind: Namespace

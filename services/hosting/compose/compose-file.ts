@@ -55,7 +55,7 @@ export function readCompose(
   const active = activeServices(project)
   if (active.length === 0)
     throw new Fault('config/invalid', listed(['the file has no services that start', ...problems]), {
-      hint: 'Write a Compose file: docs/publishing/hosting.md has an example.',
+      hint: 'Write a Compose file: docs/features/containers.md has an example.',
     })
   const services = active.map(([name, service]) => new ServiceReader(project, name, tableOf(service)).read())
   const { count, mostCount, ...options } = readOptions(root['x-inxt'], problems)

@@ -79,7 +79,7 @@ export async function runOperation<Action extends keyof Operations>(
       meaning: 'The database is unchanged.',
       hint: diskError.test(`${error}`)
         ? 'An edge cannot use its copy of the database. Check the disks of the servers with `inxt doctor`.'
-        : 'Correct the SQL, or compare it with the limits in docs/reference/stores.md.',
+        : 'Correct the SQL, or compare it with the limits in docs/features/databases.md.',
     })
   return JSON.parse(Buffer.from(answer.buffer, answer.byteOffset, answer.length).toString())
 }
