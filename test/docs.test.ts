@@ -68,7 +68,7 @@ describe('docs', () => {
   })
 
   test('every defence has a test', () => {
-    const text = readFileSync(join(root, 'docs', 'internals', 'defences.md'), 'utf8')
+    const text = readFileSync(join(root, 'docs', 'design', 'defences.md'), 'utf8')
     const rows = [...text.matchAll(/^\|(.*)\|$/gm)].map(([, row]) => row!.split('|').map(cell => cell.trim()))
     const attacks = rows.filter(([first]) => first !== 'attack' && first !== '---')
     assert(attacks.length > 30)
