@@ -7,8 +7,9 @@ import { editableSettings } from './api/settings.ts'
 import { mergeSettings } from './resolver-settings.ts'
 import { parseYaml } from './yaml-settings.ts'
 
-// Test inputs: docs/reference/resolver.md
-const page = await readFile(join(import.meta.dirname, '../docs/reference/resolver.md'), 'utf8')
+// Test inputs: docs/resolver.md docs/resolver/blocking.md
+const read = (path: string): Promise<string> => readFile(join(import.meta.dirname, '../docs', path), 'utf8')
+const page = (await read('resolver.md')) + (await read('resolver/blocking.md'))
 
 function documentedDefaults(heading: string): Record<string, unknown> {
   const section = page.split('\n## ').find(part => part.startsWith(`${heading}\n`)) ?? ''
@@ -16,11 +17,11 @@ function documentedDefaults(heading: string): Record<string, unknown> {
   return Object.fromEntries(rows.map(([, key, value]) => [key, parse(value!)]))
 }
 
-test('the reference has every key of resolver.yaml, with its default', () => {
+test('the manual has every key of resolver.yaml, with its default', () => {
   assert.deepEqual(documentedDefaults('The keys of resolver.yaml'), mergeSettings({}, {}))
 })
 
-test('the reference has every key of a client and of a schedule', () => {
+test('the manual has every key of a client and of a schedule', () => {
   const { clients, schedules } = editableSettings.entries
   const keysOf = (object: object): string[] => Object.keys(object).sort()
   assert.deepEqual(keysOf(documentedDefaults('The keys of a client')), keysOf(clients.item.entries))

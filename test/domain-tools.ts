@@ -26,7 +26,7 @@ function terraformConfig(nameServer: string, secret: string, version: number): s
     all: { count: 50, zone: 'example.com.', name: `${prefix}-\${count.index}.tf`, ttl: 60, ...data },
   })
   return JSON.stringify({
-    // As in docs/domains/records.md: the provider repeats a late update without its signature.
+    // As in docs/domains/updates.md: the provider repeats a late update without its signature.
     provider: { dns: { update: { server: nameServer, timeout: '30s', ...key } } },
     resource: {
       dns_a_record_set: fifty('a', { addresses: [`192.0.2.${version}`] }),

@@ -254,7 +254,7 @@ describe('a company moves all its domains', () => {
 
   test('the statistics reveal the record that the export lacked, and Ben adds it', async () => {
     assert.match(await internet.dig(resolverAddress, forgottenHost, 'A'), /NXDOMAIN/)
-    await follow('domains/queries.md', 'Find a forgotten record')
+    await follow('domains/records.md', 'Find a forgotten record')
     await follow('domains/records.md', 'Change a record')
     await follow('domains/records.md', 'Undo')
   })

@@ -98,7 +98,8 @@ describe('a custom domain', { skip }, () => {
   })
 
   test('the documented commands, word for word: publish, claim, delegate, sign, keep', async () => {
-    const page = await readFile(join(projectRoot, 'docs/domains.md'), 'utf8')
+    const read = (path: string): Promise<string> => readFile(join(projectRoot, path), 'utf8')
+    const page = (await read('docs/domains.md')) + (await read('docs/domains/dnssec.md'))
     const commands = ['publish', 'domain claim', 'domain show', 'domain zone publish', 'domain zone keep']
     const [publish, claim, show, publishZone, keepZone] = commands.map(
       command => new RegExp(`^inxt ${command} .*`, 'm').exec(page)![0],

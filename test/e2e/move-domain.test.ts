@@ -79,8 +79,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
   }
 
   before(async () => {
-    const page = await readFile(join(projectRoot, 'docs', 'domains.md'), 'utf8')
-    guide = page.slice(page.indexOf('\n## Move a domain\n'))
+    guide = await readFile(join(projectRoot, 'docs', 'domains.md'), 'utf8')
     lab = await DomainLab.open(
       stack,
       records,

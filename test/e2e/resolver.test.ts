@@ -194,10 +194,10 @@ describe('a laptop', { skip: namespaceMissing() || toolsMissing('dig', 'curl') }
       '[dns]\nupstreams = ["127.0.0.1#5335"]\nhosts = ["192.168.1.9 nas.lan"]\n[dhcp]\nactive = true\n',
     )
     await writeFile(join(namespace.folder, 'pi-hole_teleporter.zip'), archive)
-    await follow('resolver/import.md', 'Replace Pi-hole')
-    await follow('resolver/import.md', 'Check the result')
-    await follow('resolver/families.md', 'Block and unblock a domain')
-    await namespace.file('inxt/my-list.txt', (await filesIn('resolver/lists.md'))['my-list.txt']!)
+    await follow('resolver/installation.md', 'Replace Pi-hole')
+    await follow('resolver/installation.md', 'Check the result')
+    await follow('resolver/blocking.md', 'Block and unblock a domain')
+    await namespace.file('inxt/my-list.txt', (await filesIn('resolver/blocking.md'))['my-list.txt']!)
     const file = join(namespace.folder, 'inxt/resolver.yaml')
     const settings = parseDocument(await readFile(file, 'utf8'))
     settings.addIn(['block'], 'my-list.txt')
@@ -207,8 +207,8 @@ describe('a laptop', { skip: namespaceMissing() || toolsMissing('dig', 'curl') }
       90_000,
       async () => (await lookUp('metrics.example')) === '0.0.0.0' || undefined,
     )
-    await follow('resolver/lists.md', 'Add your own list')
-    await follow('resolver/lists.md', 'Updates')
+    await follow('resolver/blocking.md', 'Add your own list')
+    await follow('resolver/blocking.md', 'Updates')
   })
 })
 
