@@ -1,5 +1,5 @@
 // The entry of the package. Nothing here prints or prompts; progress, passphrases and consent are callbacks
-// (docs/publishing/library.md). docs/reference/library.md is generated from this file, in its order.
+// (docs/publishing/library.md).
 
 import type { EdgeReport } from './edges/status.ts'
 import { explainOldNode } from './io/old-node.ts'
