@@ -18,7 +18,7 @@ export type Infer<S extends Schema> = DeepReadonly<v.InferOutput<S>>
 /** The value that a schema accepts. */
 export type InferInput<S extends Schema> = DeepReadonly<v.InferInput<S>>
 
-/** Adds the sentence that the reference page shows for a field. */
+/** Adds the sentence that openapi.json shows for a field. */
 export function about<S extends Schema>(schema: S, description: string) {
   return v.pipe(schema, v.description(description))
 }

@@ -13,12 +13,12 @@ import { presets } from '../config/presets.ts'
 import { commandsPage } from './manual/commands-page.ts'
 import { errorsPage } from './manual/errors-page.ts'
 import { httpApiPage } from './manual/http-api-page.ts'
-import { libraryPage } from './manual/library-page.ts'
 import { limitsPage } from './manual/limits-page.ts'
+import { openApiText } from './manual/openapi.ts'
 import { rightsPage } from './manual/rights-page.ts'
 import { settingsPage } from './manual/settings-page.ts'
 
-// Test inputs: . README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md
+// Test inputs: . README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md openapi.json
 const root = join(import.meta.dirname, '..')
 const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
   cwd: root,
@@ -27,7 +27,7 @@ const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   .split('\n')
   .filter(Boolean)
 
-const [apiPage, teamPage] = await Promise.all([httpApiPage(), rightsPage()])
+const [apiPage, openApi] = await Promise.all([httpApiPage(), openApiText()])
 
 describe('docs', () => {
   for (const [path, text] of [
@@ -36,8 +36,8 @@ describe('docs', () => {
     ['docs/reference/commands.md', commandsPage()],
     ['docs/reference/errors.md', errorsPage()],
     ['docs/reference/http-api.md', apiPage],
-    ['docs/reference/library.md', libraryPage()],
-    ['docs/reference/rights.md', teamPage],
+    ['openapi.json', openApi],
+    ['docs/reference/rights.md', rightsPage()],
   ] as const) {
     test(`${path} is current`, () => {
       const file = join(root, path)
@@ -56,15 +56,27 @@ describe('docs', () => {
       const below = page.split(`The default of \`${name}\` is:\n\n\`\`\`\n`)[1]?.split('\n')[0]
       assert.equal(parse(name, below ?? (cell === 'empty' ? '' : cell!.slice(1, -1))), definition.default)
       if (!('min' in definition)) continue
-      const [, min, max] = / from (\w+) to (\w+)/.exec(values!)!
+      const [, min, max] = /^(\w+) to (\w+)/.exec(values!)!
       assert.deepEqual([parse(name, min!), parse(name, max!)], [definition.min, definition.max])
     }
-    const rows = [...devnet.split('## Old names')[0]!.matchAll(/^\| `(.*)` \| `(.*)` \|$/gm)]
+    const rows = [...devnet.matchAll(/^\| `(.*)` \| `(.*)` \|$/gm)]
     assert.deepEqual(
       Object.fromEntries(rows.map(([, name, text]) => [name, parse(name!, text!)])),
       presets.devnet,
     )
     settingsFrom([{ source: 'example', values: JSON.parse(/```json\n(.*?)```/s.exec(page)![1]!) }])
+  })
+
+  test('the guide to the library names only functions that it exports', async () => {
+    const exported = await import('../client/inxt.ts')
+    const [, table] = readFileSync(join(root, 'docs/publishing/library.md'), 'utf8').split(
+      '| main functions |',
+    )
+    const names = [...table!.matchAll(/`(\w+)`/g)].map(([, name]) => name!)
+    assert.deepEqual(
+      names.filter(name => !(name in exported)),
+      [],
+    )
   })
 
   test('every defence has a test', () => {

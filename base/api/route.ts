@@ -1,6 +1,6 @@
 // The form of a row in the table of an edge's HTTP API, and the types that follow from a row.
 //
-// The server (edge/serve-route.ts), the client (base/io/edge-client.ts) and docs/reference/http-api.md all read the
+// The server (edge/serve-route.ts), the client (base/io/edge-client.ts) and openapi.json all read the
 // same rows. The rows are in this folder, and in the `api.ts` of each service.
 
 import * as v from 'valibot'

@@ -1,39 +1,62 @@
 // Generates docs/reference/commands.md from the definitions that also produce `--help`.
 
-import type { Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { program } from '../../cli/program.ts'
+import { wrapped } from './wrap-lines.ts'
 
-const keyOf = ({ flags, description, defaultValue }: Option): string =>
-  `${flags} ${description} ${defaultValue}`
+/** An argument or an option of a command. */
+interface Term {
+  readonly name: string
+  readonly syntax: string
+  readonly meaning: string
+}
 
-/** Options that at least 20 commands share with the same meaning. */
-const commonOptions = [
-  ...Map.groupBy(
-    withDescendants(program).flatMap(({ options }) => options),
-    keyOf,
-  ).values(),
-].flatMap(same => (same.length >= 20 ? same[0]! : []))
+/** Common options that always come with others, which no command then needs to list. */
+const leaders = ['--network', '--wallet', '--config']
+const commonUsesMin = 20
 
-/** Every command has `--json`, with one of several descriptions. */
-const isCommon = (option: Option): boolean =>
-  option.long === '--json' || commonOptions.some(one => keyOf(one) === keyOf(option))
+const keyOf = ({ syntax, meaning }: Term): string => `${syntax} ${meaning}`
+const includes = (terms: readonly Term[], term: Term): boolean =>
+  terms.some(one => keyOf(one) === keyOf(term))
+const groups = Map.groupBy(subcommands(program), command => command.helpGroup().replace(/:$/, ''))
+const commands = [...groups.values()].flat().flatMap(withDescendants)
+const optionLists = commands.map(optionsOf)
+
+/** The most frequent meaning of each option, if enough commands share it. */
+const frequent = [...Map.groupBy(optionLists.flat(), ({ name }) => name).values()].flatMap(alike => {
+  const [most] = [...Map.groupBy(alike, keyOf).values()].sort((a, b) => b.length - a.length)
+  return most!.length >= commonUsesMin ? most![0]! : []
+})
+const companions = new Map(
+  frequent.filter(({ name }) => leaders.includes(name)).map(term => [keyOf(term), companionsOf(term)]),
+)
+const commonOptions = frequent.filter(term => !includes([...companions.values()].flat(), term))
+
+/** The command that explains each other argument and option, which is the first to list it. */
+const explainedBy = new Map(
+  commands
+    .toReversed()
+    .flatMap(command =>
+      [...argumentsOf(command), ...listedOptions(command)].map(term => [keyOf(term), command]),
+    ),
+)
 
 export function commandsPage(): string {
-  const groups = Map.groupBy(subcommands(program), command => command.helpGroup().replace(/:$/, ''))
-  const contents = [...groups].map(([title, commands]) => {
-    const links = commands.map(command => `[${command.name()}](#inxt-${command.name()})`)
+  const contents = [...groups].map(([title, members]) => {
+    const links = members.map(command => `[${command.name()}](#${anchorOf(command)})`)
     return `| ${title} | ${links.join(', ')} |`
   })
   const sections = [...groups].map(
-    ([title, commands]) => `## ${title}\n\n${commands.flatMap(withDescendants).map(entry).join('\n')}`,
+    ([title, members]) => `## ${title}\n\n${members.flatMap(withDescendants).map(entry).join('\n')}`,
   )
-  const common = commonOptions.flatMap(({ long, flags, description }) =>
-    long === '--json' ? [] : `| \`${flags}\` | ${prose(description)} |`,
-  )
+  const common = commonOptions.flatMap(term => [
+    item(term),
+    ...(companions.get(keyOf(term)) ?? []).map(one => item(one, '  ')),
+  ])
   return `# Commands
 
-This page lists every command of \`inxt\` with its arguments and options. \`--help\` prints the same for one command.
-The page is generated from \`cli/program.ts\`.
+This page lists every command of \`inxt\` with its arguments and options. For one command, \`--help\` prints the same, with
+examples. The page is generated from \`cli/program.ts\`.
 
 | group | commands |
 |---|---|
@@ -41,14 +64,23 @@ ${contents.join('\n')}
 
 ## Common options
 
-Each command below names those of these options that it takes.
+An argument or option that several commands share is explained once, and the other commands link to that place. A
+shared option without a link is in this list. A command that takes it also takes the options that are indented below it.
 
-| option | meaning |
-|---|---|
-| \`--json\` | print errors as JSON, and the result too if the command has one |
-${common.join('\n')}
-
+- \`--json\`: print errors as JSON, and the result too if there is one; every command takes it
+${common.join('')}
 ${sections.join('\n')}`
+}
+
+function companionsOf(leader: Term): Term[] {
+  const lists = optionLists.filter(options => includes(options, leader))
+  return lists[0]!.filter(term => term.name !== leader.name && lists.every(list => includes(list, term)))
+}
+
+function listedOptions(command: Command): Term[] {
+  const options = optionsOf(command)
+  const implied = options.flatMap(term => companions.get(keyOf(term)) ?? [])
+  return options.filter(term => !includes(implied, term))
 }
 
 /** Lists the commands without subcommands, and without the word `inxt`. */
@@ -75,43 +107,55 @@ function fullName(command: Command): string {
   return command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`
 }
 
-function entry(command: Command): string {
+function anchorOf(command: Command): string {
+  return fullName(command).replaceAll(' ', '-')
+}
+
+function argumentsOf(command: Command): Term[] {
+  return command.registeredArguments.map(argument => {
+    const words = `${argument.name()}${argument.variadic ? '...' : ''}`
+    const name = argument.required ? `<${words}>` : `[${words}]`
+    return { name, syntax: name, meaning: command.createHelp().argumentDescription(argument) }
+  })
+}
+
+function optionsOf(command: Command): Term[] {
   const help = command.createHelp()
-  const options = help.visibleOptions(command).filter(({ long }) => long !== '--help')
-  const rows = [
-    ...command.registeredArguments.map(argument => {
-      const name = `${argument.name()}${argument.variadic ? '...' : ''}`
-      return [argument.required ? `<${name}>` : `[${name}]`, help.argumentDescription(argument)] as const
-    }),
-    ...options
-      .filter(option => !isCommon(option))
-      .map(
-        option =>
-          [option.flags, `${option.mandatory ? 'required: ' : ''}${help.optionDescription(option)}`] as const,
-      ),
-  ].map(([term, meaning]) => `| \`${term.replaceAll('|', '\\|')}\` | ${prose(meaning)} |\n`)
+  return help
+    .visibleOptions(command)
+    .filter(({ long }) => long !== '--help' && long !== '--json')
+    .map(option => ({
+      name: option.long!,
+      syntax: option.flags,
+      meaning: `${option.mandatory ? 'required: ' : ''}${help.optionDescription(option)}`,
+    }))
+}
+
+function entry(command: Command): string {
+  const isOwn = (term: Term): boolean =>
+    !includes(commonOptions, term) && explainedBy.get(keyOf(term)) === command
+  const mention = (term: Term): string =>
+    isOwn(term) || includes(commonOptions, term)
+      ? `\`${term.name}\``
+      : `[\`${term.name}\`](#${anchorOf(explainedBy.get(keyOf(term))!)})`
+  const [args, options] = [argumentsOf(command), listedOptions(command)]
+  const shared = options.filter(term => !isOwn(term))
   const description = prose(command.description())
-  const common = options.filter(isCommon).map(({ long }) => `\`${long}\``)
-  const after = textAfterHelp(command)
-  return [
-    `### ${fullName(command)}\n`,
-    `${description[0]!.toUpperCase()}${description.slice(1)}${description.endsWith('.') ? '' : '.'}\n`,
-    rows.length > 0 ? `| argument or option | meaning |\n|---|---|\n${rows.join('')}` : '',
-    common.length > 0 ? `Common options: ${common.join(', ')}.\n` : '',
-    after === '' ? '' : `\`\`\`text\n${after}\n\`\`\`\n`,
+  const sentences = [
+    `${description[0]!.toUpperCase()}${description.slice(1)}${description.endsWith('.') ? '' : '.'}`,
+    args.every(isOwn) ? '' : `Arguments: ${args.map(mention).join(' ')}.`,
+    shared.length > 0 ? `Shared options: ${shared.map(mention).join(', ')}.` : '',
   ]
+  const items = [...args, ...options].filter(isOwn).map(term => item(term))
+  return [`### ${fullName(command)}\n`, `${wrapped(sentences.join(' '))}\n`, items.join('')]
     .filter(Boolean)
     .join('\n')
 }
 
-function prose(text: string): string {
-  return text.replaceAll(/\s+/g, ' ').replaceAll(/[<|*]/g, '\\$&')
+function item({ syntax, meaning }: Term, indent = ''): string {
+  return `${indent}${wrapped(`- \`${syntax}\`: ${prose(meaning)}`, `${indent}  `)}\n`
 }
 
-/** Commander stores the examples of `addHelpText` only as listeners of this event. */
-function textAfterHelp(command: Command): string {
-  let text = ''
-  const write = (part: string): void => void (text += part)
-  ;(command as unknown as NodeJS.EventEmitter).emit('afterHelp', { error: false, command, write })
-  return text.trim()
+function prose(text: string): string {
+  return text.replaceAll(/\s+/g, ' ').replaceAll(/[<*]/g, '\\$&')
 }

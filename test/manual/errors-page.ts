@@ -5,8 +5,7 @@ import { exitCodes } from '../../cli/report-error.ts'
 
 export function errorsPage(): string {
   const rows = Object.entries(faultCodes).map(
-    ([code, [meaning, hint]]) =>
-      `| \`${code}\` | ${exitCodes[code as FaultCode] ?? 1} | ${meaning} | ${hint} |`,
+    ([code, [meaning]]) => `| \`${code}\` | ${exitCodes[code as FaultCode] ?? 1} | ${meaning} |`,
   )
   return `# Errors
 
@@ -29,8 +28,8 @@ Scripts can rely on \`code\` and on the exit code. The texts may change. A bug i
 
 The [HTTP API](http-api.md) uses the same codes. This page is generated from \`base/fault.ts\`.
 
-| code | exit code | what it means | what to try |
-|---|--:|---|---|
+| code | exit code | what it means |
+|---|--:|---|
 ${rows.join('\n')}
 
 Errors that HTTP itself defines have the code \`http/\` and their status. Only the HTTP API and the gateway send them.

@@ -1,14 +1,13 @@
 // Generates docs/reference/rights.md from the table that test/e2e/rights.test.ts tries.
 
 import { commandOf, otherCommands, protocolTexts, type Right, rights } from '../rights/table.ts'
-import { apiTables } from './api-tables.ts'
 import { commandNames } from './commands-page.ts'
+import { wrapped } from './wrap-lines.ts'
 
 const code = (text: string): string => `\`${text}\``
 const flags = /--(revoke|recover|preview)/
 
-export async function rightsPage(): Promise<string> {
-  const routes = (await apiTables()).flatMap(table => table.routes)
+export function rightsPage(): string {
   const names = commandNames().map(({ name }) => name)
   const verdicts = ({ what, roles, scopes, deployKey }: Right): string[] => [
     what,
@@ -16,18 +15,19 @@ export async function rightsPage(): Promise<string> {
     scopes.map(code).join(' or ') || 'no',
     deployKey === 'scope' ? code(scopes[0]!) : (deployKey ?? 'no'),
   ]
-  const ways = ({ what, commands, actions, protocols = [] }: Right): string[] => {
+  const ways = ({ what, commands, protocols = [] }: Right): string[] => {
     const used = commands.map(commandOf).map(({ line }) => {
       const name = names.find(one => `${line} `.startsWith(`${one} `))
       return [name, flags.exec(line)?.[0] ?? []].flat().join(' ')
     })
-    const paths = routes.flatMap(({ action, path }) => (action && actions.includes(action) ? path : []))
-    const others = [...new Set(paths)].map(code).concat(protocols.map(protocol => protocolTexts[protocol]))
+    const others = protocols.map(protocol => protocolTexts[protocol])
     return [what, [...new Set(used)].map(code).join(', '), others.join(', ')]
   }
   const table = (cells: (right: Right) => string[]): string =>
     rights.map(right => `| ${cells(right).join(' | ')} |`).join('\n')
-  const others = Object.entries(otherCommands).map(([why, list]) => `- ${why} ${list.map(code).join(', ')}`)
+  const others = Object.entries(otherCommands).map(([why, list]) =>
+    wrapped(`- ${why} ${list.map(code).join(', ')}`, '  '),
+  )
   return `# Rights
 
 This page says what the members and [keys](../publishing/keys.md) of a [team](../operating/private-network.md) may do.
@@ -52,7 +52,9 @@ ${table(verdicts)}
 
 ## What needs which right
 
-| right | commands | routes and protocols |
+The schema of the [HTTP API](http-api.md) names the right that each route needs.
+
+| right | commands | protocols |
 |---|---|---|
 ${table(ways)}
 

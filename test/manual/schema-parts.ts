@@ -12,6 +12,8 @@ export interface Part {
   readonly options?: readonly (string | Part)[]
   readonly literal?: unknown
   readonly default?: unknown
+  readonly fallback?: unknown
+  readonly description?: string
   readonly requirement?: unknown
 }
 

@@ -57,9 +57,10 @@ function isFineTuning(name: string): boolean {
 const sections: Readonly<Record<string, readonly string[]>> = {
   'The edge': ['edge', 'log', 'admin'],
   Ethereum: ['chain'],
+  ENS: ['ens'],
   DNS: ['dns'],
   'Domains and zones': ['domains', 'zones'],
-  HTTP: ['http', 'site', 'gateway'],
+  HTTP: ['http', 'site', 'gateway', 'requestLog'],
   Certificates: ['certificates'],
   'Origins and their cache': ['origin', 'cache'],
   Content: ['store', 'content'],
@@ -97,6 +98,7 @@ In a private network, the defaults of some [limits](limits.md#settings) grow wit
 |---|---|---|
 | size | \`KiB\`, \`MiB\`, \`GiB\`, \`TiB\` (× 1024); \`B\`, \`kB\`, \`MB\`, \`GB\`, \`TB\` (× 1000) | bytes |
 | duration | \`ms\`, \`s\`, \`m\`, \`h\`, \`d\` | the unit at the end of the name: \`Ms\` or \`S\` |
+| number | a whole number | |
 | switch | \`on\` or \`off\`; in a file also \`true\` or \`false\` | |
 
 SIGHUP (\`systemctl reload inxt-edge\`) applies the settings that are marked *reloadable*. The others need a restart.
@@ -155,7 +157,7 @@ function section(title: string, names: readonly string[], lead = ''): string {
       `\`${name}\``,
       isLong ? 'see below' : value === '' ? 'empty' : `\`${value}\``,
       `${definition.description} ${definition.advice}${isReloadable(name) ? ' *Reloadable.*' : ''}`,
-      'pattern' in definition ? definition.expected : rangeText(definition),
+      'pattern' in definition ? definition.expected : rangeText(definition).replace(/^.*?from /, ''),
     ]
     return `| ${cells.map(cell => cell.replaceAll('<', '&lt;')).join(' | ')} |\n`
   })
