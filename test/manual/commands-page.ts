@@ -55,8 +55,8 @@ export function commandsPage(): string {
   ])
   return `# Commands
 
-This page lists every command of \`inxt\` with its arguments and options. For one command, \`--help\` prints the same, with
-examples. The page is generated from \`cli/program.ts\`.
+This page lists every command of \`inxt\` with its arguments and options. For one command, \`--help\` prints the same,
+with examples. The page is generated from \`cli/program.ts\`.
 
 | group | commands |
 |---|---|

@@ -31,8 +31,8 @@ viewer such as Swagger UI, or generate a client from it. An edge also checks con
 
 - Bodies are JSON unless a media type is stated. Times are milliseconds since 1970 unless another unit is stated.
 - Later releases add fields and keep the present ones. Ignore the fields that you do not know.
-- An error has a status of 400 or more, and the fields [\`code\`](errors.md), \`what\`, \`meaning\` and \`hint\`. Some also
-  have \`details\` for INXT's own commands.
+- An error has a status of 400 or more, and the fields [\`code\`](errors.md), \`what\`, \`meaning\` and \`hint\`. Some
+  also have \`details\` for INXT's own commands.
 - A rate limit applies to each IPv4 address or IPv6 network of callers. Above it, the status is 429.
 - The routes for pages are also below \`/.well-known/inxt/\` of every site, in place of \`/inxt/\`.
 
@@ -43,7 +43,7 @@ so it is easier to call them through the [library](../publishing/library.md). A 
 \`Authorization: INXT …\`, in the form that \`registry-contract/signed/upload-grant.ts\` defines.
 
 A private network also requires a key for some routes that are otherwise open to anybody; openapi.json says which. The
-header \`inxt-proof\` [proves that key](../decisions/0076-reading-a-private-network-needs-a-key.md).
+header \`inxt-proof\` [proves that key](../design/private-networks.md#pinned-tls).
 
 ## Routes
 
