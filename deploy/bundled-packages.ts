@@ -31,6 +31,9 @@ const standardTexts: Readonly<Record<string, string>> = {
 const textLengthMin = 400
 /** Not bundled, but installed for functions, and without a licence file of its own. */
 const runtime = 'node_modules/workerd'
+const dataCredits = `Data under CC BY 4.0, https://creativecommons.org/licenses/by/4.0/
+The centres of countries are computed from the towns of GeoNames, https://www.geonames.org
+IP Geolocation by DB-IP, https://db-ip.com`
 
 /** Throws if a package has neither a text nor a licence of `standardTexts`. */
 export function licenceTexts(root: string, folders: readonly string[]): string {
@@ -42,7 +45,7 @@ export function licenceTexts(root: string, folders: readonly string[]): string {
     )
     return `Standard text of ${id}\n\n${text.trimEnd()}`
   })
-  return `${[...ofPackages, ...standard].join('\n\n')}\n`
+  return `${[dataCredits, ...ofPackages, ...standard].join('\n\n')}\n`
 }
 
 function licenceText(folder: string): string {

@@ -62,7 +62,7 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
     ...checkNamed(status, isPrivate, isLeftOut),
     ...checkStore(status),
     ...checkLoadedDomains(status),
-    ...(status.countries === undefined ? [] : [checkCountryDatabase(status.countries)]),
+    ...(status.countries === undefined ? [] : [checkCountryDatabase(status.countries, status.location)]),
     ...status.certificates.problems
       .slice(0, certificatesShown)
       .map(({ host, what }) =>

@@ -1,10 +1,10 @@
 // What edges report of the database that gives visitors their countries. Browsers load this file too.
 
-import type { CountryDatabase } from '../../base/api/edge.ts'
+import type { CountryDatabase, EdgeLocation, EdgeStatus } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, type Checks, notApplicable, ok, warning } from '../checks/check-result.ts'
 
-type Reported = { readonly countries?: CountryDatabase | undefined } | undefined
+type Reported = Pick<EdgeStatus, 'countries' | 'location'> | undefined
 
 /** The licence of DB-IP's free database, CC BY 4.0, demands this link wherever its results are shown. */
 export const dbIpCredit = {
@@ -33,8 +33,8 @@ export function countryDatabaseText(database: CountryDatabase): string {
 export const oldDatabaseWarning = (database: CountryDatabase): string =>
   `The country database is from ${builtDay(database)}, so rules may place visitors in the wrong country. ${refreshHint}`
 
-/** Warns of its age only if rules depend on it: statistics tolerate a few wrong countries. */
-export function checkCountryDatabase(database: CountryDatabase): CheckResult {
+/** Warns of its age only if rules or DNS answers depend on it: statistics tolerate a few wrong countries. */
+export function checkCountryDatabase(database: CountryDatabase, location?: EdgeLocation): CheckResult {
   const name = 'countries'
   const what = countryDatabaseText(database)
   if (database.error !== undefined)
@@ -43,18 +43,21 @@ export function checkCountryDatabase(database: CountryDatabase): CheckResult {
       `${what}; its update failed: ${printableText(database.error)}`,
       'Check the URL in clients.countries. The edge retries the download.',
     )
-  return database.isOld && database.isUsedByRules
-    ? warning(name, `rules use an old ${what}`, refreshHint)
+  // An edge reports its location only while its DNS answers depend on the countries of clients.
+  return database.isOld && (database.isUsedByRules || location !== undefined)
+    ? warning(name, `${location ? 'DNS answers' : 'rules'} use an old ${what}`, refreshHint)
     : ok(name, what)
 }
 
 /** Returns the worst result among the edges at which the database matters. */
 export function checkCountryDatabases(statuses: readonly Reported[]): Checks {
   const results = statuses
-    .flatMap(status => status?.countries ?? [])
-    .filter(({ isUsedByRules, error }) => isUsedByRules || error !== undefined)
+    .flatMap(status => (status?.countries ? { ...status.countries, location: status.location } : []))
+    .filter(
+      ({ isUsedByRules, location, error }) => isUsedByRules || location !== undefined || error !== undefined,
+    )
     .sort((a, b) => a.builtAt - b.builtAt)
-    .map(checkCountryDatabase)
+    .map(one => checkCountryDatabase(one, one.location))
   const worst = results.find(({ state }) => state !== 'ok') ?? results[0]
   return worst === undefined ? notApplicable : [worst]
 }

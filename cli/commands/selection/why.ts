@@ -8,6 +8,7 @@ import { durationText } from '../../../client/operations/duration-text.ts'
 import { explainAnswer } from '../../../client/selection/explain-answer.ts'
 import { edgeByOption } from '../../edge-option.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
+import { printCountrySource } from '../usage/country-source.ts'
 
 interface WhyOptions extends NetworkOptions {
   json: boolean
@@ -28,6 +29,7 @@ export async function why(typed: string, options: WhyOptions): Promise<void> {
   const { edge, answer } = await explainAnswer({ network: { edges: asked }, name, client, country })
   if (json) return printJson({ edge: edge.address, ...answer })
   print(createTerminal(), edge, answer)
+  if (answer.area !== undefined) await printCountrySource({ edges: [edge] })
 }
 
 const largeCountryKm = 1000

@@ -5,7 +5,7 @@ import type { Network } from '../../../client/network/network-profile.ts'
 import { countryDatabaseText, oldestCountryDatabase } from '../../../client/usage/country-database.ts'
 import { createTerminal } from '../../terminal.ts'
 
-export async function printCountrySource(network: Network): Promise<void> {
+export async function printCountrySource(network: Pick<Network, 'edges'>): Promise<void> {
   const database = oldestCountryDatabase((await edgeReports(network)).map(({ status }) => status))
   if (database !== undefined)
     createTerminal().line(`Countries are from the ${countryDatabaseText(database)}.`)

@@ -17,15 +17,13 @@ import {
   builtAtOf,
   type CountryFile,
   countryIn,
-  installedCountryFile,
+  installedEdition,
   openMemory,
   readCountryFile,
 } from '../../io/country-file.ts'
 import { type CountryContext, followCountryFile } from './follow-country-file.ts'
 
 const dbIp = 'DB-IP'
-/** The date is stated here, so that a status need not load the file. A test compares the two. */
-const installed = { name: dbIp, builtAt: Date.parse('2026-06-01T20:32:58Z') }
 /** Networks often change their owner, but rarely their country. */
 const oldMs = 183 * dayMs
 /** How long the database counts as used after a rule has asked it. */
@@ -60,7 +58,7 @@ const isLocal = memoized(
 
 /** Clients are addresses or networks. Faults: config/unreadable, config/invalid. */
 export async function openCountries(context: CountryContext, dataFolder?: string): Promise<Countries> {
-  const file = installedCountryFile()
+  const { file, builtAt: installedBuiltAt } = installedEdition()
   const groups: ThreadGroup[] = []
   let own: CountryFile | undefined
   let usedAt = Number.NEGATIVE_INFINITY
@@ -96,10 +94,10 @@ export async function openCountries(context: CountryContext, dataFolder?: string
     },
     status() {
       if (own === undefined && file === undefined) return undefined
-      const { name, builtAt } = own === undefined ? installed : { name: nameOf(own), builtAt: builtAtOf(own) }
+      const builtAt = own === undefined ? installedBuiltAt : builtAtOf(own)
       const now = Date.now()
       return {
-        name,
+        name: own === undefined ? dbIp : nameOf(own),
         builtAt,
         isOld: now - builtAt > oldMs,
         isUsedByRules: now - usedAt < usedMs,
