@@ -30,7 +30,8 @@ export function rightsPage(): string {
   )
   return `# Rights
 
-This page says what the members and [keys](../publishing/keys.md) of a [team](../operating/private-network.md) may do.
+This page says what the members and [keys](../publishing/ci.md#create-a-key) of a
+[team](../operating/private-network.md) may do.
 It is generated from \`test/rights/table.ts\`, and \`npm run test:long -- rights\` tries each entry on a private
 network.
 
