@@ -9,9 +9,16 @@ import { OwnFailures } from '../../overlay/health/own-failures.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 
 const fileIn = (folder: string): string => join(folder, 'recent-failures')
+const renewMs = 5000
 
-/** Call it before `openOwnFailures`, which renews the time of the file every few seconds. */
-export const timeOfCrash = (folder: string) => statIfPossible(fileIn(folder))?.mtimeMs
+/**
+ * Returns the latest possible time, so that a crash never seems to precede the change that caused it. Call it before
+ * `openOwnFailures`, which renews the time of the file.
+ */
+export function timeOfCrash(folder: string): number | undefined {
+  const renewedAt = statIfPossible(fileIn(folder))?.mtimeMs
+  return renewedAt === undefined ? undefined : Math.min(renewedAt + renewMs, Date.now())
+}
 
 /** Never rejects: an edge with a full or broken disk still serves, and reports that disk elsewhere. */
 export async function openOwnFailures({ folder, settings, log, meter, stack }: EdgeContext) {
@@ -40,7 +47,7 @@ export async function openOwnFailures({ folder, settings, log, meter, stack }: E
     return save()
   }
   const stop = startInterval(1000, turn, onError)
-  stack.defer(startInterval(5000, () => utimes(file, new Date(), new Date()), onError))
+  stack.defer(startInterval(renewMs, () => utimes(file, new Date(), new Date()), onError))
   const notePlannedStop = (): Promise<void> => {
     stop()
     return (saved = saved.then(() => rm(file, { force: true })).catch(onError))

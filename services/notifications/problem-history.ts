@@ -81,7 +81,7 @@ export async function openProblemHistory(host: BaseHost) {
   }
 
   return {
-    /** Call it when the edge serves. `crashedAt` is the last sign of life of a run that was not stopped. */
+    /** Call it when the edge serves. `crashedAt` is the end of a run that was not stopped. */
     start(problems: Problems, targets: Targets, crashedAt?: number): void {
       const met = new Set<string>()
       const edges = () => missingEdges(host.peers, problems, met)
