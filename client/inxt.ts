@@ -436,13 +436,13 @@ export type { SignedZone, SignZoneRequest } from './zone-files/sign-zone-file.ts
 
 // ## Sources on IPFS
 
-const following = () => import('./publish/follow-requests.ts')
+const following = () => import('../features/ipfs/client/follow-requests.ts')
 export const startFollowing = lazy(following, 'startFollowing')
 export const readFollowing = lazy(following, 'readFollowing')
 export const stopFollowing = lazy(following, 'stopFollowing')
 export const makePinningKey = lazy(following, 'makePinningKey')
-export type { NewPinningKey, SourceRequest, SourceState } from './publish/follow-requests.ts'
-export type { EdgeState, Followed } from './publish/follow-source.ts'
+export type { NewPinningKey, SourceRequest, SourceState } from '../features/ipfs/client/follow-requests.ts'
+export type { EdgeState, Followed } from '../features/ipfs/client/follow-source.ts'
 
 // ## Teams on open networks
 

@@ -87,7 +87,9 @@ export function addKeys(program: Command): void {
   example(publishing(key.command('pin')), 'inxt key pin mysite')
     .description('print a key with which IPFS tools publish one site through the Pinning Service API')
     .argument(...siteArg)
-    .action(async (name, options) => (await import('../commands/ipfs/follow.ts')).pinKey(name, options))
+    .action(async (name, options) =>
+      (await import('../../features/ipfs/commands/follow.ts')).pinKey(name, options),
+    )
 
   addDnsKeys(key.command('dns').description('manage keys that change some DNS records, also by RFC 2136'))
   addDeployKeys(key)

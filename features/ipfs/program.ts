@@ -1,10 +1,10 @@
 // `inxt follow`: sites that are published on IPFS.
 
 import type { Command } from 'commander'
-import { example } from './options.ts'
-import { ifLiveOption, publishing } from './publish.ts'
+import { example } from '../../cli/program/options.ts'
+import { ifLiveOption, publishing } from '../../cli/program/publish.ts'
 
-const following = () => import('../commands/ipfs/follow.ts')
+const following = () => import('./commands/follow.ts')
 
 export function addIpfs(program: Command): void {
   example(publishing(program.command('follow')), 'inxt follow mysite mysite.eth')

@@ -1,14 +1,18 @@
 // Sites that are published on IPFS, and that edges update by themselves.
 
-import { Fault, isFault } from '../../base/fault.ts'
-import { parseCid } from '../../content/dag/cid.ts'
-import { followedSource, parseContentPath } from '../../content/ipfs/content-path.ts'
-import { readName } from '../../registry-contract/io/read-name.ts'
-import { liveEdges } from '../edges/status.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
-import type { Network } from '../network/network-profile.ts'
-import { openToRead } from '../network/open-to-read.ts'
-import { type SiteRequest, siteOf } from '../operations/site-request.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { liveEdges } from '../../../client/edges/status.ts'
+import { readBlocksFrom } from '../../../client/io/read-blocks-from-edges.ts'
+import type { Network } from '../../../client/network/network-profile.ts'
+import { openToRead } from '../../../client/network/open-to-read.ts'
+import { type SiteRequest, siteOf } from '../../../client/operations/site-request.ts'
+import { type SwitchedVersion, switchVersion } from '../../../client/publish/promote-or-rollback.ts'
+import type { SessionOptions } from '../../../client/publish/publication-session.ts'
+import type { UndoOptions } from '../../../client/publish/undo.ts'
+import { versionWarnings } from '../../../client/publish/version-warnings.ts'
+import { parseCid } from '../../../content/dag/cid.ts'
+import { followedSource, parseContentPath } from '../../../content/ipfs/content-path.ts'
+import { readName } from '../../../registry-contract/io/read-name.ts'
 import {
   type EdgeState,
   type Followed,
@@ -17,10 +21,6 @@ import {
   liveVersion,
   readStates,
 } from './follow-source.ts'
-import { type SwitchedVersion, switchVersion } from './promote-or-rollback.ts'
-import type { SessionOptions } from './publication-session.ts'
-import type { UndoOptions } from './undo.ts'
-import { versionWarnings } from './version-warnings.ts'
 
 export interface SourceRequest extends SiteRequest, SessionOptions, UndoOptions {}
 

@@ -4,24 +4,28 @@
 // costs no gas, and the site stays online throughout.
 
 import { randomBytes } from 'node:crypto'
-import { Fault, withoutFault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
-import { parseCid } from '../../content/dag/cid.ts'
-import { followedSource, sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
-import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
-import { PinningKey, permitText, pinSource } from '../../registry-contract/signed/pinning-key.ts'
-import { type FollowingState, followingApi } from '../../services/ipfs/api/following.ts'
-import { agreedVersion } from '../../services/ipfs/io/agreed-version.ts'
-import { keepEncrypted } from '../encryption/keep-encrypted.ts'
-import type { NetworkEdge } from '../network/network-profile.ts'
-import { registrationWaiter } from './await-registration.ts'
-import { awaitEdges, hasReadChange } from './confirm-by-dns.ts'
-import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
-import { openSession, type Session, type SessionOptions } from './publication-session.ts'
-import { confirmLaterVersion, type UndoOptions } from './undo.ts'
-import { signGrant } from './upload-missing-blocks.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
+import { delay } from '../../../base/io/clock.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
+import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
+import type { NetworkEdge } from '../../../client/network/network-profile.ts'
+import { registrationWaiter } from '../../../client/publish/await-registration.ts'
+import { awaitEdges, hasReadChange } from '../../../client/publish/confirm-by-dns.ts'
+import { cidOf, type OwnedName, ownName, pointName } from '../../../client/publish/point-name.ts'
+import {
+  openSession,
+  type Session,
+  type SessionOptions,
+} from '../../../client/publish/publication-session.ts'
+import { confirmLaterVersion, type UndoOptions } from '../../../client/publish/undo.ts'
+import { signGrant } from '../../../client/publish/upload-missing-blocks.ts'
+import { parseCid } from '../../../content/dag/cid.ts'
+import { followedSource, sourceContenthash, sourceRoot } from '../../../content/ipfs/content-path.ts'
+import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import type { PinNote } from '../../../registry-contract/signed/pin-note.ts'
+import { PinningKey, permitText, pinSource } from '../../../registry-contract/signed/pinning-key.ts'
+import { type FollowingState, followingApi } from '../../../services/content/api/following.ts'
+import { agreedVersion } from '../../../services/content/io/agreed-version.ts'
 
 export interface FollowRequest extends SessionOptions, UndoOptions {
   /** Name without the suffix. */

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Fault, type FaultCode } from '../../base/fault.ts'
-import { testKey } from '../../overlay/testing-peers.ts'
+import { Fault, type FaultCode } from '../../../base/fault.ts'
+import { testKey } from '../../../overlay/testing-peers.ts'
 import {
   PinningKey,
   permitText,
   pinSource,
   readToken,
   signerOfPermit,
-} from '../../registry-contract/signed/pinning-key.ts'
-import type { Host, HostedContent } from '../host.ts'
-import { ann, TestNetwork } from '../testing-host.ts'
+} from '../../../registry-contract/signed/pinning-key.ts'
+import type { Host, HostedContent } from '../../../services/host.ts'
+import { ann, TestNetwork } from '../../../services/testing-host.ts'
 import type { Sources } from './followed-site.ts'
 import { Following } from './following.ts'
 import { PinNotes } from './pin-notes.ts'

@@ -3,8 +3,8 @@
 // A source is prepared before the chain names it. So its errors show before a transaction is paid for, and the site
 // has no moment without a version.
 
-import { Fault } from '../../base/fault.ts'
-import type { Host } from '../host.ts'
+import { Fault } from '../../../base/fault.ts'
+import type { Host } from '../../../services/host.ts'
 import { FollowedSite, type Sources } from './followed-site.ts'
 
 const tickMs = 500

@@ -1,19 +1,19 @@
 // Checks the Bearer token of the Pinning Service API: the pinning key of the site, or the token of a team's key.
 
-import { Fault, isFault } from '../../base/fault.ts'
-import { fieldValue } from '../../edge/semantics/message.ts'
-import type { CallerCheck, Permit } from '../../edge/serve-route.ts'
-import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
-import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { fieldValue } from '../../../edge/semantics/message.ts'
+import type { CallerCheck, Permit } from '../../../edge/serve-route.ts'
+import { readKeyToken } from '../../../registry-contract/signed/key-token.ts'
+import type { PinNote } from '../../../registry-contract/signed/pin-note.ts'
 import {
   isPinSource,
   noteOfAccount,
   pinSource,
   readToken,
   signerOfPermit,
-} from '../../registry-contract/signed/pinning-key.ts'
-import { signText } from '../../registry-contract/signed/signed-text.ts'
-import type { Host } from '../host.ts'
+} from '../../../registry-contract/signed/pinning-key.ts'
+import { signText } from '../../../registry-contract/signed/signed-text.ts'
+import type { Host } from '../../../services/host.ts'
 import type { FollowedSite } from './followed-site.ts'
 import type { Following } from './following.ts'
 

@@ -1,18 +1,18 @@
 // What followed sites need from outside: IPFS, ENS, and the other edges.
 
 import type { CID } from 'multiformats/cid'
-import { createKeyedSemaphore } from '../../../base/concurrency/keyed-semaphore.ts'
-import { Fault, withoutFault } from '../../../base/fault.ts'
-import type { Block } from '../../../content/dag/block.ts'
-import { formatCid, parseCid } from '../../../content/dag/cid.ts'
-import type { IpfsClient, IpfsOptions } from '../../../content/ipfs/io/ipfs-client.ts'
-import { requireShortRoot, requireSiteRoot } from '../../../content/ipfs/site-root.ts'
-import { isPinSource } from '../../../registry-contract/signed/pinning-key.ts'
-import type { Host, Peer } from '../../host.ts'
+import { createKeyedSemaphore } from '../../../../base/concurrency/keyed-semaphore.ts'
+import { Fault, withoutFault } from '../../../../base/fault.ts'
+import type { Block } from '../../../../content/dag/block.ts'
+import { formatCid, parseCid } from '../../../../content/dag/cid.ts'
+import type { IpfsClient, IpfsOptions } from '../../../../content/ipfs/io/ipfs-client.ts'
+import { requireShortRoot, requireSiteRoot } from '../../../../content/ipfs/site-root.ts'
+import { isPinSource } from '../../../../registry-contract/signed/pinning-key.ts'
+import { agreedVersion, votersMax } from '../../../../services/content/io/agreed-version.ts'
+import type { Host, Peer } from '../../../../services/host.ts'
 import { refuseSecrets, requireValidRules } from '../check-version.ts'
 import type { Sources } from '../followed-site.ts'
 import type { PinNotes } from '../pin-notes.ts'
-import { agreedVersion, votersMax } from './agreed-version.ts'
 
 export type ResolveEns = NonNullable<IpfsOptions['resolveEns']>
 
@@ -100,7 +100,7 @@ export class IpfsSources implements Sources {
 
   #client(): Promise<IpfsClient> {
     const { settings, origins } = this.#host
-    this.#opening ??= import('../../../content/ipfs/io/ipfs-client.ts').then(
+    this.#opening ??= import('../../../../content/ipfs/io/ipfs-client.ts').then(
       ({ IpfsClient }) => new IpfsClient({ settings, guard: origins.guard, resolveEns: this.#resolveEns }),
     )
     return this.#opening

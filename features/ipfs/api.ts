@@ -1,9 +1,9 @@
 // The routes for IPFS nodes and tools: delegated routing, advertisements for indexers, and the Pinning Service API.
 
 import * as v from 'valibot'
-import { defineRoutes } from '../../../base/api/route.ts'
-import { about } from '../../../base/schema.ts'
-import { pinObject } from '../../../registry-contract/signed/pin-note.ts'
+import { defineRoutes } from '../../base/api/route.ts'
+import { about } from '../../base/schema.ts'
+import { pinObject } from '../../registry-contract/signed/pin-note.ts'
 
 const peers = v.array(
   v.object({

@@ -4,14 +4,14 @@ import { Fault } from '../../base/fault.ts'
 import { sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
-import type { Host, Service } from '../host.ts'
-import { followingApi } from './api/following.ts'
-import { ipfsApi } from './api/nodes.ts'
-import { multiaddrsOf, routingRoutes, urlOf } from './delegated-routing.ts'
-import { Following } from './following.ts'
-import { IpfsSources, type ResolveEns } from './io/ipfs-sources.ts'
-import { PinNotes } from './pin-notes.ts'
-import { pinningRoutes } from './pinning-service.ts'
+import { followingApi } from '../../services/content/api/following.ts'
+import type { Host, Service } from '../../services/host.ts'
+import { ipfsApi } from './api.ts'
+import { multiaddrsOf, routingRoutes, urlOf } from './service/delegated-routing.ts'
+import { Following } from './service/following.ts'
+import { IpfsSources, type ResolveEns } from './service/io/ipfs-sources.ts'
+import { PinNotes } from './service/pin-notes.ts'
+import { pinningRoutes } from './service/pinning-service.ts'
 
 const notFollowing = { source: null, root: null, isCurrent: false, isBusy: false, problem: null }
 
@@ -33,7 +33,7 @@ export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Serv
   const advertisements =
     settings['ipfs.indexers'] === ''
       ? undefined
-      : await (await import('./io/announce-to-indexers.ts')).announceToIndexers(host, addresses)
+      : await (await import('./service/io/announce-to-indexers.ts')).announceToIndexers(host, addresses)
   return {
     routes: {
       ...routingRoutes(host),

@@ -5,10 +5,10 @@
 // other site. An edge changes to a version only when some edge stores all of it. A source that fails therefore leaves
 // the last version online.
 
-import { backoffDelayMs } from '../../base/backoff.ts'
-import { type Fault, isFault } from '../../base/fault.ts'
-import type { Host } from '../host.ts'
-import type { FollowingState } from './api/following.ts'
+import { backoffDelayMs } from '../../../base/backoff.ts'
+import { type Fault, isFault } from '../../../base/fault.ts'
+import type { FollowingState } from '../../../services/content/api/following.ts'
+import type { Host } from '../../../services/host.ts'
 
 /** The methods throw Faults. */
 export interface Sources {

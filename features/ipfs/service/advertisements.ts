@@ -8,11 +8,11 @@ import { publicKeyFromRaw, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import { RecordEnvelope } from '@libp2p/peer-record'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
-import { concatBytes, utf8 } from '../../base/bytes.ts'
-import { parseCid, rawCodec } from '../../content/dag/cid.ts'
-import { sha256, sha256Code } from '../../content/dag/hash-functions.ts'
-import { publicKeyOf } from '../../overlay/peer-id.ts'
-import type { Peers } from '../host.ts'
+import { concatBytes, utf8 } from '../../../base/bytes.ts'
+import { parseCid, rawCodec } from '../../../content/dag/cid.ts'
+import { sha256, sha256Code } from '../../../content/dag/hash-functions.ts'
+import { publicKeyOf } from '../../../overlay/peer-id.ts'
+import type { Peers } from '../../../services/host.ts'
 
 /** Ed25519 signatures are deterministic, so these entries give the same chain again after a restart. */
 export type Change = readonly [root: string, isRemoved: boolean, addresses: readonly string[]]

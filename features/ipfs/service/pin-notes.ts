@@ -1,13 +1,13 @@
 // The newest pin of each site that follows its pins (registry-contract/signed/pinning-key.ts), as a kind in the table
 // of signed statements. A pin stays when its key is revoked later, because it is the live version.
 
-import { isPlausibleTime } from '../../base/ordered-time.ts'
-import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
-import { isPinSource, pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
-import type { Host } from '../host.ts'
-import type { SharedStatements } from '../statement-exchange.ts'
-import type { Verdict } from '../statement-table.ts'
-import { followingApi } from './api/following.ts'
+import { isPlausibleTime } from '../../../base/ordered-time.ts'
+import type { PinNote } from '../../../registry-contract/signed/pin-note.ts'
+import { isPinSource, pinSource, signerOfPin } from '../../../registry-contract/signed/pinning-key.ts'
+import { followingApi } from '../../../services/content/api/following.ts'
+import type { Host } from '../../../services/host.ts'
+import type { SharedStatements } from '../../../services/statement-exchange.ts'
+import type { Verdict } from '../../../services/statement-table.ts'
 import type { FollowedSite } from './followed-site.ts'
 
 type FindSite = (label: string, source: string) => Pick<FollowedSite, 'refresh'> | undefined

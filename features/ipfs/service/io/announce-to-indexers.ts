@@ -2,8 +2,8 @@
 
 import { multiaddr } from '@multiformats/multiaddr'
 import * as v from 'valibot'
-import { createHttpClient } from '../../../base/io/http-client.ts'
-import type { Host } from '../../host.ts'
+import { createHttpClient } from '../../../../base/io/http-client.ts'
+import type { Host } from '../../../../services/host.ts'
 import { Advertisements, type Change } from '../advertisements.ts'
 
 const savedFile = v.object({

@@ -2,14 +2,14 @@
 // (https://specs.ipfs.tech/routing/http-routing-v1/)
 
 import { base58btc } from 'multiformats/bases/base58'
-import { isFault } from '../../base/fault.ts'
-import { serverHost } from '../../base/text/server-host.ts'
-import { parseCid } from '../../content/dag/cid.ts'
-import { ipnsKeyOf } from '../../content/ipfs/content-path.ts'
-import type { Routes } from '../../edge/dependencies.ts'
-import { serve } from '../../edge/serve-route.ts'
-import type { Host, Peer } from '../host.ts'
-import { ipfsApi } from './api/nodes.ts'
+import { isFault } from '../../../base/fault.ts'
+import { serverHost } from '../../../base/text/server-host.ts'
+import { parseCid } from '../../../content/dag/cid.ts'
+import { ipnsKeyOf } from '../../../content/ipfs/content-path.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { serve } from '../../../edge/serve-route.ts'
+import type { Host, Peer } from '../../../services/host.ts'
+import { ipfsApi } from '../api.ts'
 
 const providersMax = 10
 

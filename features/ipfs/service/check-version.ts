@@ -3,16 +3,16 @@
 
 import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
-import { Fault } from '../../base/fault.ts'
-import { fileLimits } from '../../base/io/file.ts'
-import type { Block } from '../../content/dag/block.ts'
-import { decodeNode } from '../../content/dag/decode-node.ts'
-import { readFile } from '../../content/dag/read-file.ts'
-import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
-import { labelLength } from '../../content/dag/sharded-directory.ts'
-import { isSecretName } from '../../content/io/excluded-files.ts'
-import { type RuleFile, readRules, ruleFiles } from '../../edge/sites/rule-files.ts'
-import { parseEdgePolicy, policyBytesMax, policyFile } from '../../resolver/selection/edge-policy.ts'
+import { Fault } from '../../../base/fault.ts'
+import { fileLimits } from '../../../base/io/file.ts'
+import type { Block } from '../../../content/dag/block.ts'
+import { decodeNode } from '../../../content/dag/decode-node.ts'
+import { readFile } from '../../../content/dag/read-file.ts'
+import { type GetBlock, resolvePath } from '../../../content/dag/resolve-path.ts'
+import { labelLength } from '../../../content/dag/sharded-directory.ts'
+import { isSecretName } from '../../../content/io/excluded-files.ts'
+import { type RuleFile, readRules, ruleFiles } from '../../../edge/sites/rule-files.ts'
+import { parseEdgePolicy, policyBytesMax, policyFile } from '../../../resolver/selection/edge-policy.ts'
 
 /** Call this before a block is stored or its links are followed: edges serve every stored block by its CID. */
 export function refuseSecrets({ cid, bytes }: Block): void {

@@ -2,9 +2,18 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import {
+  type PublishingOptions,
+  printAddresses,
+  sessionOptions,
+} from '../../../cli/commands/publish/publication-options.ts'
+import { chainRequestFor } from '../../../cli/request-for.ts'
+import { createTerminal, printJson, quiet, type Terminal } from '../../../cli/terminal.ts'
 import { refuseEarly } from '../../../client/access/refuse-early.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
+import { sourceText } from '../../../client/publish/point-name.ts'
+import { siteUrls } from '../../../client/publish/site-urls.ts'
 import {
   makePinningKey,
   readFollowing,
@@ -12,13 +21,8 @@ import {
   sourceOf,
   startFollowing,
   stopFollowing,
-} from '../../../client/publish/follow-requests.ts'
-import type { EdgeState } from '../../../client/publish/follow-source.ts'
-import { sourceText } from '../../../client/publish/point-name.ts'
-import { siteUrls } from '../../../client/publish/site-urls.ts'
-import { chainRequestFor } from '../../request-for.ts'
-import { createTerminal, printJson, quiet, type Terminal } from '../../terminal.ts'
-import { type PublishingOptions, printAddresses, sessionOptions } from '../publish/publication-options.ts'
+} from '../client/follow-requests.ts'
+import type { EdgeState } from '../client/follow-source.ts'
 
 export async function follow(
   typedName: string,
