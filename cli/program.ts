@@ -1,10 +1,10 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
-import { addIpfs } from '../features/ipfs/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
+import { addFeatures } from './program/feature-commands.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHelp } from './program/help.ts'
@@ -29,6 +29,7 @@ export const program = rootCommand()
 program.commandsGroup('Networks:')
 addNetworks(program)
 addPartners(program)
+addFeatures('networks', program)
 
 program.commandsGroup('Servers:')
 addEdge(program)
@@ -39,13 +40,15 @@ program.commandsGroup('Sites:')
 addPublishing(program)
 addProxy(program)
 addRules(program)
-addIpfs(program)
+addFeatures('sites', program)
 
 program.commandsGroup('Functions of a site:')
 addFunctions(program)
+addFeatures('functions', program)
 
 program.commandsGroup('Applications and services:')
 addHosting(program)
+addFeatures('applications', program)
 addServices(program)
 addDiscovery(program)
 
@@ -65,6 +68,7 @@ addNames(program)
 addTeams(program)
 addWallet(program)
 addPayments(program)
+addFeatures('openNetworks', program)
 addReceipts(program)
 addFaucet(program)
 addGoverning(program)

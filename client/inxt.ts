@@ -1,27 +1,10 @@
 // The entry of the package. Nothing here prints or prompts; progress, passphrases and consent are callbacks
-// (docs/publishing/library.md). docs/reference/library.md is generated from this file, in its order.
+// (docs/publishing/library.md). docs/reference/library.md is generated from this file, and those of the features.
 
 import type { EdgeReport } from './edges/status.ts'
 import { explainOldNode } from './io/old-node.ts'
+import { lazy, renewed } from './lazy-function.ts'
 import type { Network } from './network/network-profile.ts'
-
-/** Loads a function at its first call, because wallets, projects and the encrypted channel are slow to load. */
-function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
-  const call = async (...given: unknown[]) =>
-    ((await load())[name] as (...all: unknown[]) => unknown)(...(await Promise.all(given.map(renewed))))
-  return ((...given: unknown[]) => call(...given).catch(explainOldNode)) as Module[Name]
-}
-
-/** Refreshes the edge list of a private network, or of a request's network. Returns other arguments unchanged. */
-async function renewed<T>(argument: T): Promise<T> {
-  const network = ((argument as { network?: unknown } | undefined)?.network ?? argument) as
-    | Network
-    | undefined
-  if (network?.addresses?.builtIn === undefined || typeof network.rpc !== 'string') return argument
-  const present = await (await import('./io/follow-network.ts')).renewNetwork(network, network.addresses)
-  if (present === network) return argument
-  return (network === argument ? present : { ...argument, network: present }) as T
-}
 
 // ## Networks and signers
 
@@ -434,16 +417,6 @@ export type { RollChoices, RollRequest, ZoneKeyList, ZoneKeysRequest } from './z
 export type { PublishedZone, ZoneFileRequest } from './zone-files/publish-zone-file.ts'
 export type { SignedZone, SignZoneRequest } from './zone-files/sign-zone-file.ts'
 
-// ## Sources on IPFS
-
-const following = () => import('../features/ipfs/client/follow-requests.ts')
-export const startFollowing = lazy(following, 'startFollowing')
-export const readFollowing = lazy(following, 'readFollowing')
-export const stopFollowing = lazy(following, 'stopFollowing')
-export const makePinningKey = lazy(following, 'makePinningKey')
-export type { NewPinningKey, SourceRequest, SourceState } from '../features/ipfs/client/follow-requests.ts'
-export type { EdgeState, Followed } from '../features/ipfs/client/follow-source.ts'
-
 // ## Teams on open networks
 
 const openTeams = () => import('./team/open-team-requests.ts')
@@ -505,5 +478,7 @@ export type { CheckedReceipt } from './publish/receipts.ts'
 // ## Contracts of an open network
 
 export const deployContracts = lazy(() => import('./contracts/deploy-contracts.ts'), 'deployContracts')
+
+export * from '../features/library.ts'
 export type { ContractsPlan, Deployment, DeploymentRequest } from './contracts/deploy-contracts.ts'
 export type { DeploymentTarget } from './contracts/deployment-target.ts'

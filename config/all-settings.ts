@@ -3,6 +3,8 @@
 // The parts of an edge do not read this table: each declares the options that it needs, and daemon/ fills them from
 // the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
+import { mergeTables } from '../base/merge-tables.ts'
+import * as features from '../features/settings.ts'
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'
 import { chainSettings } from './chain-settings.ts'
@@ -42,8 +44,14 @@ export const settingDefinitions = {
   ...chainSettings,
   ...ensSettings,
   ...paymentSettings,
+  ...mergeTables(features),
 } as const satisfies Record<string, SettingDefinition>
 
 export type SettingName = keyof typeof settingDefinitions
 type Widened<T> = T extends number ? number : string
 export type Settings = { readonly [K in SettingName]: Widened<(typeof settingDefinitions)[K]['default']> }
+
+/** Reads a setting of a feature outside it. Undefined if the program was built without the feature. */
+export function featureSetting(settings: object, name: string): number | string | undefined {
+  return (settings as Record<string, number | string>)[name]
+}

@@ -1,8 +1,8 @@
-// Settings of IPFS: where content from outside the network comes from, and who learns of the content inside.
+// Settings of IPFS: where content from outside the network comes from.
 
 import { endpoints, type SettingDefinition } from './setting-definition.ts'
 
-const urls = {
+export const urls = {
   ...endpoints,
   pattern: /^(https?:\/\/[^\s,?#]+(,https?:\/\/[^\s,?#]+){0,15})?$/,
   expected: 'up to 16 http or https URLs, separated by commas, or empty',
@@ -39,28 +39,5 @@ export const ipfsSettings = {
     description: 'How long a gateway, router or provider may be silent before its request fails.',
     advice:
       'The next source is asked after two seconds in any case. Gateways need time to find rare content.',
-  },
-  'ipfs.intervalMs': {
-    default: 60_000,
-    unit: 'ms',
-    min: 500,
-    max: 86_400_000,
-    description: 'How often an edge looks for new versions of followed sources, and for changes to announce.',
-    advice: 'Raise it if the endpoints of ens.rpc limit your requests.',
-  },
-  'ipfs.indexers': {
-    ...urls,
-    description: 'Indexers (IPNI) to which the edge announces the sites that it stores.',
-    advice:
-      'With https://cid.contact, IPFS nodes can find these sites without a setting. The list becomes public.',
-  },
-  'ipfs.dnslink': {
-    default: 'auto',
-    unit: 'switch',
-    pattern: /^(auto|always)$/,
-    expected: 'auto or always',
-    description:
-      'Which sites get a DNSLink record. With auto: all if ipfs.indexers is set, or else those that follow a source.',
-    advice: 'Choose always if your IPFS nodes have an edge as their router. Use the same value on all edges.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -1,7 +1,5 @@
 // Presets: the settings that differ from the defaults, by where an edge runs.
 
-import type { Settings } from './all-settings.ts'
-
 export const presets = {
   /** The defaults suit a server on the Internet. */
   internet: {},
@@ -52,4 +50,4 @@ export const presets = {
     'chain.pollMs': 300,
     'chain.finalBlocks': 0,
   },
-} as const satisfies Record<string, Partial<Settings>>
+} as const satisfies Record<string, Record<string, number | string>>

@@ -1,11 +1,6 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
-import { join } from 'node:path'
-import { openOnce } from '../base/concurrency/open-once.ts'
-import { Fault, isFault } from '../base/fault.ts'
-import { openIpfs } from '../features/ipfs/edge.ts'
-import type { ResolveEns } from '../features/ipfs/service/io/ipfs-sources.ts'
-import type { Ens } from '../registry-contract/ens/io/ens.ts'
+import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
 import type { DiscoveryService } from '../services/discovery/discovery.ts'
 import { openTunnelOrigins } from '../services/discovery/io/tunnel-origins.ts'
@@ -50,7 +45,7 @@ export async function openServices(
   shareFullOrigins(host)
   const tunnelOrigins = openTunnelOrigins(host, discovery.carriers)
   const functions = await openFunctions(host, keyValue, proxy.proxy?.shieldOf)
-  return combineServices({
+  const opened: Record<string, Service> = {
     payments,
     discovery,
     domains,
@@ -66,23 +61,8 @@ export async function openServices(
     requestLog: openRequestLog(host),
     rules: { routes: ruleRoutes(host, rules, addRule) },
     bans: { routes: banRoutes(host, rules, [applicationSource]) },
-    ipfs: await openIpfs(host, ensResolver(host)),
-  })
-}
-
-/** ENS needs an EVM, which is loaded when the first site follows an ENS name. */
-function ensResolver(host: Host): ResolveEns {
-  const open = openOnce(async (): Promise<Ens> => {
-    const { openEns } = await import('../services/gateway/io/open-ens.ts')
-    return openEns({ ...host, folder: join(host.folder, 'following') })
-  }, host.clock.now)
-  return async name => {
-    const { contentOf } = await import('../services/gateway/io/open-ens.ts')
-    const record = await (await open()).lookUp(name).catch(cause => {
-      // Publishers read this message, and cannot know which endpoints are meant.
-      if (!isFault(cause, 'chain/unreachable')) throw cause
-      throw new Fault(cause.code, `The edge cannot read ENS through its ens.rpc. ${cause.message}`, { cause })
-    })
-    return contentOf(record)
   }
+  for (const [name, { load }] of Object.entries(features))
+    opened[name] = await (await load()).open(host, { opened, checks })
+  return combineServices(opened)
 }

@@ -42,6 +42,7 @@ export async function bundlePages() {
     ].map(name => `dashboard/page/${name}`),
     outdir: join(dist, 'dashboard'),
     format: 'esm',
+    tsconfig: 'dashboard/page/tsconfig.json',
     plugins: [separatePlot],
   })
   const encryption = 'client/encryption/io'

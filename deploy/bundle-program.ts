@@ -1,6 +1,6 @@
 // Bundles the program with Rolldown. Plugins may rewrite our own sources, but never a library (docs/decisions/0082).
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { build, type CodeSplittingGroup, type OutputAsset, type OutputChunk, type Plugin } from 'rolldown'
 import { commitOf } from '../base/io/version.ts'
@@ -16,7 +16,10 @@ const clientEntries = [
   'dashboard/server/team-main.ts',
   'cli/devnet/faults/preload.js',
 ]
-/** Threads and child processes share no module with their parent, so each gets a bundle with only what it uses. */
+/**
+ * Threads and child processes share no module with their parent, so each gets a bundle with only what it uses.
+ * A checkout may lack a feature.
+ */
 const workerEntries = [
   'content/io/block-writer-thread.ts',
   'daemon/dns/thread/main.ts',
@@ -32,7 +35,7 @@ const workerEntries = [
   'services/functions/io/strip-types-worker.ts',
   'services/hosting/io/port-forwarder.ts',
   'services/hosting/privileged/main.ts',
-]
+].filter(path => existsSync(join(root, /^features\/[^/]+/.exec(path)?.[0] ?? '')))
 /** Libraries that are not bundled: they have native code or threads, or few commands load them. */
 const external = /^(@chainsafe\/blst|@lodestar|esbuild|mmdb-lib|pino|solc)(\/|$)/
 

@@ -127,11 +127,12 @@ describe('docs', () => {
       const text = readFileSync(join(root, page), 'utf8')
       const folders = [
         'base|config|resolver|edge|content|overlay|registry-contract|daemon|local-resolver',
-        'services|migrations|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
+        'services|features|migrations|dashboard|client|sim|cli|loadtests|deploy|examples|docs|test',
       ].join('|')
       for (const [, path] of text.matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+\\.\\w+)\``, 'g'))) {
         // SQL in migrations/ belongs to the reader's project.
-        if (!path!.endsWith('.sql') && !existsSync(join(root, path!))) problems.push(`${page}: ${path}`)
+        if (!path!.endsWith('.sql') && !['', dirname(page)].some(from => existsSync(join(root, from, path!))))
+          problems.push(`${page}: ${path}`)
       }
     }
     assert.deepEqual(problems, [])

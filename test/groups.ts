@@ -91,7 +91,7 @@ const unitGroups = [
   /^(edge|daemon|local-resolver)\//,
   // Measures the heap, which would shrink meanwhile as the code of earlier tests is freed.
   /^resolver\/changes\/memory-of-change\./,
-  /^(resolver|services)\//,
+  /^(resolver|services|features)\//,
   // Needs a process in which no other test has read the settings of an edge.
   /^client\/server\/own-edge-file\./,
   /^(cli|client|dashboard)\//,

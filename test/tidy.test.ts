@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { basename, dirname, join, normalize } from 'node:path'
 import { describe, test } from 'node:test'
 import pinnedPackages from '../base/io/pinned-packages.json' with { type: 'json' }
+import { features } from '../features/index.ts'
 import { incompleteEntries, packagesToPin } from './lock.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -95,11 +96,33 @@ const servicesUsedBy: Record<string, readonly string[]> = {
   selection: ['reputation'],
 }
 /** Routes, shared types and their texts, which the services and the folders above them may import. */
-const isApi = (path: string): boolean => /^(services\/[^/]+|local-resolver)\/api(\.ts$|\/)/.test(path)
+const isApi = (path: string): boolean =>
+  /^((services|features)\/[^/]+|local-resolver)\/api(\.ts$|\/)/.test(path)
+const featureOf = (path: string) => /^features\/([^/]+)\//.exec(path)?.[1]
+const isFeatureList = (path: string): boolean => /^features\/[^/]+$/.test(path)
+/** The layer whose rules apply to each part of a feature. */
+const layers: Readonly<Record<string, string>> = {
+  service: 'services',
+  'edge.ts': 'services',
+  'settings.ts': 'config',
+  client: 'client',
+  'library.ts': 'client',
+  commands: 'cli',
+  'program.ts': 'cli',
+  'operations.ts': 'dashboard/server',
+  page: 'dashboard/page',
+  'pages.tsx': 'dashboard/page',
+}
+/** Returns the path that a feature's file would have in its layer, and other paths unchanged. */
+const inLayer = (path: string): string =>
+  path.replace(/^features\/([^/]+)\/([^/]+)/, (all, name, part) =>
+    layers[part] ? `${layers[part]}/${name}` : all,
+  )
 const typeImports = /^import type \{[^}]*\} from '.*'$/gm
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
-const operationTypes = /^import type \{[^}]*\} from '[./]+server\/operations\/all-operations\.ts'$/m
+const operationTypes =
+  /^import type \{[^}]*\} from '[./]+(dashboard\/)?server\/operations\/all-operations\.ts'$/m
 
 /** Fails with all errors of a rule at once, as `file:line what`. */
 function expectNone(problems: string[]): void {
@@ -122,15 +145,35 @@ describe('rules of the source', () => {
   test('folders import only what the table allows', () => {
     const findings: string[] = []
     for (const { path, text } of sources) {
-      const [folder, allowed] = Object.entries(mayImport).find(([one]) => path.startsWith(`${one}/`)) ?? []
+      const [folder, allowed] =
+        Object.entries(mayImport).find(([one]) => inLayer(path).startsWith(`${one}/`)) ?? []
       if (allowed === undefined) continue
       const code = folder === 'dashboard/page' ? text.replace(operationTypes, '') : text
       for (const other of importsOf(path, code)) {
-        const isAllowed = [folder, ...allowed].some(start => `${other}/`.startsWith(`${start}/`))
+        const isAllowed = [folder, ...allowed].some(start => `${inLayer(other)}/`.startsWith(`${start}/`))
         const isPublic = other === 'package.json' || (isApi(other) && !belowServices.includes(folder!))
-        if (!isAllowed && !isPublic) findings.push(`${path} imports ${other}`)
+        const isOwn =
+          folder === 'client' && featureOf(other) !== undefined && inLayer(other).startsWith('services/')
+        const isListed = isFeatureList(other) && !['base', ...coreFolders].includes(folder!)
+        if (!isAllowed && !isPublic && !isOwn && !isListed) findings.push(`${path} imports ${other}`)
       }
     }
+    expectNone(findings)
+  })
+
+  test('a feature is imported only by the lists in features/, and by the features that need it', () => {
+    const findings = sources
+      .filter(
+        ({ path, folder, isTest }) =>
+          !isTest && !['test', 'loadtests'].includes(folder) && !isFeatureList(path),
+      )
+      .flatMap(({ path, text }) => {
+        const own = featureOf(path)
+        const allowed = [undefined, own, ...(features[own ?? '']?.needs ?? [])]
+        return importsOf(path, text)
+          .filter(other => !allowed.includes(featureOf(other)))
+          .map(other => `${path} imports ${other}`)
+      })
     expectNone(findings)
   })
 
@@ -165,9 +208,9 @@ describe('rules of the source', () => {
 
   test('clocks, randomness, sockets, files and processes are used in io/ only, in the core', () => {
     const pure = sources.filter(
-      ({ path, folder, isTest }) =>
+      ({ path, isTest }) =>
         !isTest &&
-        (['base', ...coreFolders, 'services'].includes(folder) ||
+        (['base', ...coreFolders, 'services'].includes(inLayer(path).split('/')[0]!) ||
           /^local-resolver\/(api|filter|recursive)\//.test(path)) &&
         !/\/(io|privileged|earlier-releases)\//.test(path),
     )
@@ -223,7 +266,7 @@ describe('rules of the source', () => {
     const banned = /^(utils?|helpers?|common|types?|manager|service|index|misc|shared|lib)\b/
     expectNone(
       sources
-        .filter(({ path }) => banned.test(basename(path)) && path !== 'migrations/index.ts')
+        .filter(({ path }) => banned.test(basename(path)) && !/^(migrations|features)\/index\.ts$/.test(path))
         .map(({ path }) => `${path}: name the idea`),
     )
   })
@@ -232,7 +275,8 @@ describe('rules of the source', () => {
     const errors: string[] = []
     for (const { path, lines } of sources) {
       if (path.startsWith('examples/')) continue
-      if (path.split('/').length - 1 > 3) errors.push(`${path} lies deeper than three folders`)
+      if (path.replace(/^features\//, '').split('/').length - 1 > 3)
+        errors.push(`${path} lies deeper than three folders`)
       lines.forEach((line, i) => {
         if (line.length > 120) errors.push(`${path}:${i + 1} is ${line.length} wide; 120 at most`)
       })

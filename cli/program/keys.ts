@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { addDnsKeys } from './domains.ts'
 import { durationMs } from './duration-option.ts'
+import { addFeatures } from './feature-commands.ts'
 import {
   collect,
   example,
@@ -13,7 +14,7 @@ import {
   withWallet,
   yesOption,
 } from './options.ts'
-import { publishing, siteArg } from './publish.ts'
+import { siteArg } from './publish.ts'
 
 const keys = () => import('../commands/keys/key.ts')
 const deployKeys = () => import('../commands/keys/deploy-key.ts')
@@ -84,13 +85,7 @@ export function addKeys(program: Command): void {
     .option('--revoke', 'revoke all existing purge keys of the site with a transaction', false)
     .action(async (site, options) => (await import('../commands/proxy/purge.ts')).purgeKey(site, options))
 
-  example(publishing(key.command('pin')), 'inxt key pin mysite')
-    .description('print a key with which IPFS tools publish one site through the Pinning Service API')
-    .argument(...siteArg)
-    .action(async (name, options) =>
-      (await import('../../features/ipfs/commands/follow.ts')).pinKey(name, options),
-    )
-
+  addFeatures('key', key)
   addDnsKeys(key.command('dns').description('manage keys that change some DNS records, also by RFC 2136'))
   addDeployKeys(key)
 }

@@ -124,7 +124,7 @@ async function compareIgnored(
 }
 
 async function liveRootOf({ edges, name, rights }: LiveSite): Promise<CID | undefined> {
-  const { liveVersion } = await import('../../features/ipfs/client/follow-source.ts')
+  const { liveVersion } = await import('../publish/live-version.ts')
   const root = await liveVersion(edges, name, liveContenthash(rights)).catch(withoutFault)
   return root === undefined ? undefined : parseCid(root)
 }

@@ -3,12 +3,12 @@
 import { Fault } from '../../base/fault.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { applicationOrigin } from '../../edge/sites/redirects.ts'
-import { liveVersion } from '../../features/ipfs/client/follow-source.ts'
 import { type FurtherIngress, isApplicationName } from '../../services/hosting/application.ts'
 import { deniedByTeam, publishingRefusal, readRights } from '../access/rights.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network/network-profile.ts'
 import { RuleFiles } from '../proxy/origin-settings.ts'
+import { liveVersion } from '../publish/live-version.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface AppIngressSite extends FurtherIngress {

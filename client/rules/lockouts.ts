@@ -4,12 +4,12 @@ import { withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { keepsOut, ruleTraits, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { applicationIn } from '../../edge/sites/redirects.ts'
-import { liveVersion } from '../../features/ipfs/client/follow-source.ts'
 import { hostsOfSite } from '../checks/choose-hosts.ts'
 import { hasCertificate, usesLocalAuthority } from '../checks/visit-host.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { RuleFiles } from '../proxy/origin-settings.ts'
+import { liveVersion } from '../publish/live-version.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 interface Site {

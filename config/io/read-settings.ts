@@ -5,7 +5,7 @@ import { readTextFile } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
 import { keepLastKey, parseJsonText, type RepeatedKey } from '../../base/text/json-with-comments.ts'
 import type { ConvertedSettings } from '../../migrations/settings-file.ts'
-import type { Settings } from '../all-settings.ts'
+import { type Settings, settingDefinitions } from '../all-settings.ts'
 import { type Layer, namesIn, settingsFrom } from '../merge-settings.ts'
 import { presets } from '../presets.ts'
 
@@ -66,7 +66,9 @@ export function refuseRepeated(repeated: readonly RepeatedKey[], file = ''): voi
 
 function presetLayer(name: string): Layer {
   const values = Object.hasOwn(presets, name) ? presets[name as keyof typeof presets] : undefined
-  if (values !== undefined) return { source: `preset ${name}`, values }
+  // A preset also has values for features, which a build may lack.
+  const defined = Object.entries(values ?? {}).filter(([setting]) => setting in settingDefinitions)
+  if (values !== undefined) return { source: `preset ${name}`, values: Object.fromEntries(defined) }
   const known = Object.keys(presets).join(', ')
   throw new Fault('config/invalid', `--preset ${name}: there is no such preset (${known})`)
 }

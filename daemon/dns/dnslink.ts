@@ -1,19 +1,17 @@
 // Decides which sites have a DNSLink record. A browser with IPFS Companion hands every host with such a record to its
 // IPFS node, so a record for content that no node can find makes the site unreachable there.
 
-import type { Settings } from '../../config/all-settings.ts'
+import { featureSetting } from '../../config/all-settings.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
 
-type LinkSettings = Pick<Settings, 'ipfs.dnslink' | 'ipfs.indexers'>
-
-export function linksAllSites(settings: LinkSettings): boolean {
-  return settings['ipfs.indexers'] !== '' || settings['ipfs.dnslink'] === 'always'
+export function linksAllSites(settings: object): boolean {
+  return (
+    Boolean(featureSetting(settings, 'ipfs.indexers')) ||
+    featureSetting(settings, 'ipfs.dnslink') === 'always'
+  )
 }
 
 /** The content of a site that follows a source has come from IPFS. */
-export function hasDnslink(
-  settings: LinkSettings,
-  name: { readonly contenthash: string | undefined },
-): boolean {
+export function hasDnslink(settings: object, name: { readonly contenthash: string | undefined }): boolean {
   return linksAllSites(settings) || followedSource(name.contenthash) !== undefined
 }

@@ -1,10 +1,11 @@
 // The page of `inxt dashboard`: the visitor's sites and domains, the network, its team, and costs and earnings.
 
-import { render } from 'preact'
+import { render, type VNode } from 'preact'
 import { isUp } from '../overviews/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
 import { Domains } from './domains/domains.tsx'
+import { featurePages } from './feature-pages.tsx'
 import { suffixText } from './format-text.ts'
 import { Keys } from './keys/keys.tsx'
 import { EdgePage } from './network/edge-page.tsx'
@@ -22,7 +23,7 @@ import { Monitoring } from './team/monitoring.tsx'
 import { SignedIn, SignInPage, VisitorAccount } from './wallet/sign-in.tsx'
 import { useVisitorState, VisitorContext } from './wallet/visitor.tsx'
 
-const titles = {
+const titles: Readonly<Record<string, string>> = {
   sites: 'Sites',
   domains: 'Domains',
   network: 'Network',
@@ -34,26 +35,30 @@ const titles = {
   spending: 'Spending',
   earnings: 'Earnings',
 }
-type PageName = keyof typeof titles
+
+const featuresOf = (kind: string): string[] =>
+  [...featurePages.keys()].filter(name => featurePages.get(name)!.network === kind)
 
 /** The first page is the one that opens. */
-function pagesOf(network: NetworkState | undefined): PageName[] {
-  const first: PageName[] = isSite ? ['network'] : ['sites', 'domains', 'network']
+function pagesOf(network: NetworkState | undefined): string[] {
+  const first: string[] = isSite ? ['network'] : ['sites', 'domains', 'network']
   if (network === undefined) return first
   return first.concat(
     network.isPrivate
       ? isSite
         ? []
-        : ['monitoring', 'members', 'partners', 'keys', 'history']
-      : ['spending', 'earnings'],
+        : ['monitoring', 'members', 'partners', ...featuresOf('private'), 'keys', 'history']
+      : ['spending', 'earnings', ...featuresOf('open')],
   )
 }
 
-function Content({ page, below }: { readonly page: PageName; readonly below: readonly string[] }) {
+function Content({ page, below }: { readonly page: string; readonly below: readonly string[] }) {
   if (page === 'spending') return <Spending />
   if (page === 'earnings') return <Earnings />
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
-  const pages = {
+  const feature = featurePages.get(page)
+  if (feature) return <feature.Page />
+  const pages: Record<string, VNode> = {
     sites: <Sites route={below} />,
     domains: <Domains route={below} />,
     monitoring: <Monitoring />,
@@ -101,7 +106,7 @@ function Dashboard() {
           <nav aria-label="Main" class="wraps">
             {pages.map(name => (
               <a key={name} href={`#${name}`} aria-current={name === page ? 'page' : undefined}>
-                {titles[name]}
+                {titles[name] ?? featurePages.get(name)?.title}
               </a>
             ))}
           </nav>

@@ -1,8 +1,11 @@
 // Connects an edge to IPFS: sites follow their names and pins there, and IPFS nodes find the sites of the network.
 
-import { Fault } from '../../base/fault.ts'
+import { join } from 'node:path'
+import { openOnce } from '../../base/concurrency/open-once.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
 import { serve } from '../../edge/serve-route.ts'
+import type { Ens } from '../../registry-contract/ens/io/ens.ts'
 import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
 import { followingApi } from '../../services/content/api/following.ts'
 import type { Host, Service } from '../../services/host.ts'
@@ -15,12 +18,12 @@ import { pinningRoutes } from './service/pinning-service.ts'
 
 const notFollowing = { source: null, root: null, isCurrent: false, isBusy: false, problem: null }
 
-export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Service> {
+export async function open(host: Host): Promise<Service> {
   const { settings, peers } = host
   const suffix = settings['edge.suffix']
   let sites: Following | undefined
   const notes = await PinNotes.open(host, (label, source) => sites?.find(label, source))
-  const sources = new IpfsSources(host, notes, resolveEns)
+  const sources = new IpfsSources(host, notes, ensResolver(host))
   const following = new Following(host, sources)
   sites = following
   const addNote = async (name: string, note: PinNote): Promise<void> => {
@@ -75,5 +78,22 @@ export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Serv
         })
       }),
     },
+  }
+}
+
+/** ENS needs an EVM, which is loaded when the first site follows an ENS name. */
+function ensResolver(host: Host): ResolveEns {
+  const ens = openOnce(async (): Promise<Ens> => {
+    const { openEns } = await import('../../services/gateway/io/open-ens.ts')
+    return openEns({ ...host, folder: join(host.folder, 'following') })
+  }, host.clock.now)
+  return async name => {
+    const { contentOf } = await import('../../services/gateway/io/open-ens.ts')
+    const record = await (await ens()).lookUp(name).catch(cause => {
+      // Publishers read this message, and cannot know which endpoints are meant.
+      if (!isFault(cause, 'chain/unreachable')) throw cause
+      throw new Fault(cause.code, `The edge cannot read ENS through its ens.rpc. ${cause.message}`, { cause })
+    })
+    return contentOf(record)
   }
 }

@@ -48,7 +48,12 @@ test('each file that the code of an edge names is in one of the lists', () => {
   ] as const
   const naming =
     /(?:(?:join|resolve)\((?:[\w#.]*\.#?)?folder, |openStateFile(?:<\w+>)?\(\s*)'([^']+)'|'([\w-]+\.sqlite)'/g
-  const sources = ['daemon/**/*.ts', 'services/**/*.ts', 'registry-contract/built-in/io/*.ts']
+  const sources = [
+    'daemon/**/*.ts',
+    'services/**/*.ts',
+    'features/*/{edge.ts,service/**/*.ts}',
+    'registry-contract/built-in/io/*.ts',
+  ]
   const named = globSync([...sources, 'content/io/{disk-store,block-flusher}.ts'], { cwd: root })
     .filter(source => !others.some(pattern => pattern.test(source)))
     .flatMap(source =>

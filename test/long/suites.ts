@@ -112,7 +112,17 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'a team works on a private network under faults, and loses nothing that was confirmed',
     command: 'test/soak/main.ts',
     usualS: 1288,
-    covers: ['base', 'cli', 'client', 'config', 'content', 'daemon', 'registry-contract', 'services'],
+    covers: [
+      'base',
+      'cli',
+      'client',
+      'config',
+      'content',
+      'daemon',
+      'features',
+      'registry-contract',
+      'services',
+    ],
   },
   upgrade: {
     summary: 'earlier networks are upgraded under visitors, fail to upgrade, and go back',
@@ -124,6 +134,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'client',
       'config',
       'daemon',
+      'features',
       'migrations',
       'overlay',
       'registry-contract',
@@ -162,7 +173,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     // With CI, test/run.ts fails for a skipped test.
     env: { INXT_RIGHTS: 'all', CI: 'true' },
     usualS: 356,
-    covers: ['base/api', 'cli', 'daemon', 'registry-contract', 'services', 'test/rights'],
+    covers: ['base/api', 'cli', 'daemon', 'features', 'registry-contract', 'services', 'test/rights'],
   },
   faults: {
     summary: 'short runs of soak and chaos, a sick edge, and gossip with packet loss',

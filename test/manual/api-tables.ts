@@ -1,4 +1,4 @@
-// Finds all tables of the edge's HTTP API: the files in base/api/, and the `api.ts` or `api/` of each service.
+// Finds all tables of the edge's HTTP API: the files in base/api/, and the `api.ts` or `api/` of each part.
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,9 +14,9 @@ const root = join(import.meta.dirname, '../..')
 
 export async function apiTables(): Promise<ApiTable[]> {
   const tables: ApiTable[] = []
-  for (const path of globSync(['base/api/*.ts', 'services/*/api.ts', 'services/*/api/*.ts'], {
-    cwd: root,
-  }).sort()) {
+  const folderOf = (path: string): string => path.replace(/^features/, 'services')
+  const paths = globSync(['base/api/*.ts', '{services,features}/*/{api,api/*}.ts'], { cwd: root })
+  for (const path of paths.sort((a, b) => (folderOf(a) < folderOf(b) ? -1 : 1))) {
     const text = readFileSync(join(root, path), 'utf8')
     const name = /^export const (\w+) = defineRoutes\(/m.exec(text)?.[1]
     if (name === undefined) continue

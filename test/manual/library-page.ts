@@ -1,5 +1,5 @@
 // Generates docs/reference/library.md from the exports of client/inxt.ts, as the compiler sees them. A comment
-// `// ## Title` in that file begins a section.
+// `// ## Title` in that file, or in the library.ts of a feature, begins a section.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -18,6 +18,11 @@ const root = join(import.meta.dirname, '..', '..')
 const entry = join(root, 'client', 'inxt.ts')
 /** Longer types are those of the HTTP API, which has a page of its own. */
 const typeLengthMax = 140
+/** The sections of features that follow a section of the core. Any other one comes at the end. */
+const featuresAfter: Readonly<Record<string, readonly string[]>> = {
+  'Zone files': ['Sources on IPFS'],
+}
+const titlesIn = (file: string) => [...readFileSync(file, 'utf8').matchAll(/^\/\/ ## (.*)$/gm)]
 
 export function libraryPage(): string {
   const api = new API({ cwd: root })
@@ -32,11 +37,16 @@ export function libraryPage(): string {
 }
 
 function pageOf(reference: Reference, exported: readonly Declared[]): string {
-  const titles = [...readFileSync(entry, 'utf8').matchAll(/^\/\/ ## (.*)$/gm)]
-  const endOf = (symbol: Declared): number => symbol.declarations[0]!.resolve()!.end
+  const nodeOf = (symbol: Declared) => symbol.declarations[0]!.resolve()!
+  const titleOf = (symbol: Declared): string => {
+    const node = nodeOf(symbol)
+    return titlesIn(node.getSourceFile().fileName).findLast(({ index }) => index < node.end)![1]!
+  }
+  const order = titlesIn(entry).flatMap(([, title]) => [title!, ...(featuresAfter[title!] ?? [])])
+  const rankOf = (symbol: Declared): number => [...order, titleOf(symbol)].indexOf(titleOf(symbol))
   const sections = Map.groupBy(
-    exported.toSorted((a, b) => endOf(a) - endOf(b)),
-    symbol => titles.findLast(({ index }) => index < endOf(symbol))![1]!,
+    exported.toSorted((a, b) => rankOf(a) - rankOf(b) || nodeOf(a).end - nodeOf(b).end),
+    titleOf,
   )
   const contents: string[] = []
   const parts: string[] = []

@@ -71,6 +71,13 @@ const sections: Readonly<Record<string, readonly string[]>> = {
   'Other edges': ['overlay', 'membership', 'coordinates', 'pgrid', 'records'],
 }
 
+/** The order of the rows, which is independent of the features that define them. */
+const prefixes =
+  `log edge admin dns http origin cache site requestLog gateway functions redis discovery hosting
+  certificates store content ipfs overlay membership coordinates pgrid records clients domains zones chain ens
+  payments`.split(/\s+/)
+const prefixOf = (name: string): string => name.split('.')[0]!
+
 /** A longer default would widen its column, so it stands below the table. */
 const cellLengthMax = 40
 
@@ -109,7 +116,10 @@ const tuningLead =
   'Change these timeouts, intervals and limits only if a message or a measurement points to one.'
 
 export function settingsPage(): string {
-  const others = Object.keys(definitions).filter(name => !usual.includes(name as SettingName))
+  const rankOf = (name: string): number => [...prefixes, prefixOf(name)].indexOf(prefixOf(name))
+  const others = Object.keys(definitions)
+    .filter(name => !usual.includes(name as SettingName))
+    .sort((a, b) => rankOf(a) - rankOf(b))
   const bySection = Map.groupBy(
     others.filter(name => !isFineTuning(name)),
     sectionOf,
@@ -140,7 +150,7 @@ ${devnet.join('\n')}
 }
 
 function sectionOf(name: string): string {
-  const prefix = name.split('.')[0]!
+  const prefix = prefixOf(name)
   return Object.keys(sections).find(title => sections[title]!.includes(prefix)) ?? prefix
 }
 

@@ -1,7 +1,7 @@
 // Describes the commands, settings, library exports and HTTP routes of a checkout, as lines of the form `name: rest`.
 // The descriptions come from the checkout's own definitions, which this file imports.
 
-import { readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import type { SettingDefinition } from '../../config/setting-definition.ts'
@@ -46,7 +46,11 @@ export async function describeExports(checkout: string): Promise<string[]> {
   const entry = join(checkout, 'client/inxt.ts')
   const values = Object.entries(await import(entry)).map(([name, value]) => `${name}: ${typeof value}`)
   // Types do not exist at run time.
-  const lists = readFileSync(entry, 'utf8').matchAll(/^export (type )?\{([^}]*)\}/gm)
+  const sources = [entry, ...globSync(join(checkout, 'features/*/library.ts'))]
+  const lists = sources
+    .map(path => readFileSync(path, 'utf8'))
+    .join('')
+    .matchAll(/^export (type )?\{([^}]*)\}/gm)
   const types = [...lists].flatMap(([, isAllTypes, list]) =>
     list!
       .split(',')

@@ -10,7 +10,7 @@ import {
   ipfsLists,
 } from '../../../client/checks/outside-services.ts'
 import { asWarning } from '../../../client/checks/verdict.ts'
-import type { Settings } from '../../../config/all-settings.ts'
+import { featureSetting, type Settings } from '../../../config/all-settings.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readFollowedSources } from '../../../services/content/io/followed-roots.ts'
 
@@ -21,7 +21,7 @@ export async function checkEdgeServices(
   addresses: Addresses | undefined,
 ): Promise<Checks> {
   const sources = await readFollowedSources(folder)
-  const lists = [indexerList(settings['ipfs.indexers'])]
+  const lists = [indexerList(`${featureSetting(settings, 'ipfs.indexers') ?? ''}`)]
   if (sources.length > 0) lists.push(...ipfsLists(settings))
   if (sources.some(source => source.endsWith('.eth'))) lists.push(...ensLists(settings))
   if (addresses !== undefined && addresses.builtIn === undefined) {

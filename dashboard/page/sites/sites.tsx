@@ -5,9 +5,10 @@ import type { ListedSite } from '../../overviews/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
+import { SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Message, Problem } from '../controls/states.tsx'
 import { Services } from '../discovery/services.tsx'
+import { featureParts, type SitePart } from '../feature-pages.tsx'
 import { sentenceText } from '../format-text.ts'
 import { Objects } from '../functions/objects.tsx'
 import { Secrets } from '../functions/secrets.tsx'
@@ -35,54 +36,67 @@ import { useUsedParts } from './used-parts.tsx'
 const newSite = '_new'
 const repeatMs = 120_000
 
-const parts = {
-  overview: ['Overview', Overview],
-  versions: ['Versions', Versions],
-  traffic: ['Traffic', Traffic],
-  logs: ['Logs', Logs],
-  rules: ['Rules', Rules],
-  domains: ['Domains', Domains],
-  settings: ['Settings', Settings],
-  dns: ['DNS records', SiteRecords],
-  origin: ['Origin and cache', Origin],
-  secrets: ['Secrets and keys', Secrets],
-  values: ['Stored values', Values],
-  databases: ['Databases', Databases],
-  objects: ['Objects', Objects],
-  services: ['Apps and services', Services],
-  more: ['More', More],
-  publish: ['Publish', NewVersion],
-} as const
-type PartName = keyof typeof parts
+const allParts: readonly SitePart[] = [
+  { name: 'overview', title: 'Overview', Part: Overview },
+  { name: 'versions', title: 'Versions', Part: Versions },
+  { name: 'traffic', title: 'Traffic', Part: Traffic, needs: 'statistics' },
+  { name: 'logs', title: 'Logs', Part: Logs, needs: 'logs' },
+  { name: 'rules', title: 'Rules', Part: Rules, needs: 'logs' },
+  { name: 'domains', title: 'Domains', Part: Domains },
+  { name: 'settings', title: 'Settings', Part: Settings, needs: 'publish' },
+  {
+    name: 'dns',
+    title: 'DNS records',
+    Part: SiteRecords,
+    offer: 'Edit the records of the domains that show this site.',
+  },
+  {
+    name: 'origin',
+    title: 'Origin and cache',
+    Part: Origin,
+    offer: 'Forward requests to a server of yours, and cache its responses.',
+  },
+  {
+    name: 'secrets',
+    title: 'Secrets and keys',
+    Part: Secrets,
+    needs: 'secretNames',
+    offer: 'Give secrets to functions, and create keys that publish or purge.',
+  },
+  {
+    name: 'values',
+    title: 'Stored values',
+    Part: Values,
+    needs: 'values',
+    offer: 'Read and change the values that functions store.',
+  },
+  {
+    name: 'databases',
+    title: 'Databases',
+    Part: Databases,
+    needs: 'values',
+    offer: 'Query and restore SQL databases.',
+  },
+  {
+    name: 'objects',
+    title: 'Objects',
+    Part: Objects,
+    needs: 'values',
+    offer: 'Upload and download the files in buckets.',
+  },
+  {
+    name: 'services',
+    title: 'Apps and services',
+    Part: Services,
+    offer: 'See the containers and services that run under this name.',
+  },
+  ...featureParts,
+  { name: 'more', title: 'More', Part: More },
+  { name: 'publish', title: 'Publish', Part: NewVersion, needs: 'publish' },
+]
 
-/** The parts that have a tab only if the site uses them, and what "More" says about each. */
-const offers: Readonly<Record<string, string>> = {
-  dns: 'Edit the records of the domains that show this site.',
-  origin: 'Forward requests to a server of yours, and cache its responses.',
-  secrets: 'Give secrets to functions, and create keys that publish or purge.',
-  values: 'Read and change the values that functions store.',
-  databases: 'Query and restore SQL databases.',
-  objects: 'Upload and download the files in buckets.',
-  services: 'See the containers and services that run under this name.',
-}
-
-/** Permission needed to see each part. Unlisted parts show public data. */
-const partNeeds: Partial<Record<PartName, SiteAction>> = {
-  traffic: 'statistics',
-  logs: 'logs',
-  rules: 'logs',
-  secrets: 'secretNames',
-  values: 'values',
-  databases: 'values',
-  objects: 'values',
-  settings: 'publish',
-  publish: 'publish',
-}
-
-const partsOf = ({ actions }: ListedSite): PartName[] =>
-  (Object.keys(parts) as PartName[]).filter(
-    name => partNeeds[name] === undefined || actions.includes(partNeeds[name]),
-  )
+const partsOf = ({ actions }: ListedSite): SitePart[] =>
+  allParts.filter(({ needs }) => needs === undefined || actions.includes(needs))
 
 export function Sites({ route }: { readonly route: readonly string[] }) {
   return (
@@ -112,7 +126,7 @@ function Site({ name, route }: { readonly name: string; readonly route: readonly
   )
   if (site === undefined) return problem ? <Problem text={problem} retry={reload} /> : <Loading />
   if (site !== null) {
-    const known = partsOf(site).find(one => one === part) ?? 'overview'
+    const known = partsOf(site).find(one => one.name === part) ?? allParts[0]!
     return (
       <OnChange reload={reload}>
         <SiteRights value={site.actions}>
@@ -134,15 +148,15 @@ function Site({ name, route }: { readonly name: string; readonly route: readonly
 }
 
 function More({ site }: SiteProps): VNode {
-  const offered = partsOf(site).filter(name => offers[name])
+  const offered = partsOf(site).filter(({ offer }) => offer)
   return (
     <Card class="wide" title="More" note="Not every site needs these features.">
       <div class="stack">
-        {offered.map(name => (
+        {offered.map(({ name, title, offer }) => (
           <p key={name}>
-            <a href={`#sites/${site.name}/${name}`}>{parts[name][0]}</a>
+            <a href={`#sites/${site.name}/${name}`}>{title}</a>
             <br />
-            {offers[name]}
+            {offer}
           </p>
         ))}
       </div>
@@ -150,11 +164,10 @@ function More({ site }: SiteProps): VNode {
   )
 }
 
-function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
+function SitePage({ part: { name: part, title, Part }, ...props }: SiteProps & { readonly part: SitePart }) {
   const { site } = props
-  const [title, Part] = parts[part]
   const { used, isBusy } = useUsedParts(site, part)
-  const tabs = partsOf(site).filter(name => (offers[name] ? used.includes(name) : name !== 'publish'))
+  const tabs = partsOf(site).filter(({ name, offer }) => (offer ? used.includes(name) : name !== 'publish'))
   const note = (
     <>
       <SiteState site={site} /> {isPublished(site) && site.url && <SiteLink url={site.url} />}
@@ -171,13 +184,13 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
       </Heading>
       <div class="sided">
         <nav aria-label="Parts of the site" aria-busy={isBusy}>
-          {tabs.map(name => (
+          {tabs.map(({ name, title }) => (
             <a
               key={name}
               href={`#sites/${site.name}/${name}`}
               aria-current={name === part ? 'page' : undefined}
             >
-              <Icon name={name} /> {parts[name][0]}
+              <Icon name={name} /> {title}
             </a>
           ))}
         </nav>

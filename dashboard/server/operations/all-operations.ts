@@ -1,6 +1,8 @@
 // Everything that the page can ask for. The page takes the types of inputs and results from here.
 
+import { mergeTables } from '../../../base/merge-tables.ts'
 import type { InferInput } from '../../../base/schema.ts'
+import * as features from '../../../features/operations.ts'
 import { dnssecOperations } from './dnssec.ts'
 import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
@@ -28,6 +30,7 @@ export const operations = {
   ...monitoringOperations,
   ...partnerOperations,
   ...edgeOperations,
+  ...mergeTables(features),
 } satisfies Record<string, Operation>
 
 export type OperationName = keyof typeof operations

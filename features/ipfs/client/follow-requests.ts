@@ -6,6 +6,7 @@ import { readBlocksFrom } from '../../../client/io/read-blocks-from-edges.ts'
 import type { Network } from '../../../client/network/network-profile.ts'
 import { openToRead } from '../../../client/network/open-to-read.ts'
 import { type SiteRequest, siteOf } from '../../../client/operations/site-request.ts'
+import { type EdgeState, liveVersion, readStates } from '../../../client/publish/live-version.ts'
 import { type SwitchedVersion, switchVersion } from '../../../client/publish/promote-or-rollback.ts'
 import type { SessionOptions } from '../../../client/publish/publication-session.ts'
 import type { UndoOptions } from '../../../client/publish/undo.ts'
@@ -13,14 +14,7 @@ import { versionWarnings } from '../../../client/publish/version-warnings.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { followedSource, parseContentPath } from '../../../content/ipfs/content-path.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
-import {
-  type EdgeState,
-  type Followed,
-  followPins,
-  followSource,
-  liveVersion,
-  readStates,
-} from './follow-source.ts'
+import { type Followed, followPins, followSource } from './follow-source.ts'
 
 export interface SourceRequest extends SiteRequest, SessionOptions, UndoOptions {}
 

@@ -4,14 +4,14 @@
 // costs no gas, and the site stays online throughout.
 
 import { randomBytes } from 'node:crypto'
-import { Fault, withoutFault } from '../../../base/fault.ts'
+import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
-import type { NetworkEdge } from '../../../client/network/network-profile.ts'
 import { registrationWaiter } from '../../../client/publish/await-registration.ts'
 import { awaitEdges, hasReadChange } from '../../../client/publish/confirm-by-dns.ts'
-import { cidOf, type OwnedName, ownName, pointName } from '../../../client/publish/point-name.ts'
+import { type EdgeState, liveVersion, readStates } from '../../../client/publish/live-version.ts'
+import { type OwnedName, ownName, pointName } from '../../../client/publish/point-name.ts'
 import {
   openSession,
   type Session,
@@ -20,20 +20,15 @@ import {
 import { confirmLaterVersion, type UndoOptions } from '../../../client/publish/undo.ts'
 import { signGrant } from '../../../client/publish/upload-missing-blocks.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
-import { followedSource, sourceContenthash, sourceRoot } from '../../../content/ipfs/content-path.ts'
+import { sourceContenthash, sourceRoot } from '../../../content/ipfs/content-path.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { PinNote } from '../../../registry-contract/signed/pin-note.ts'
 import { PinningKey, permitText, pinSource } from '../../../registry-contract/signed/pinning-key.ts'
-import { type FollowingState, followingApi } from '../../../services/content/api/following.ts'
-import { agreedVersion } from '../../../services/content/io/agreed-version.ts'
+import { followingApi } from '../../../services/content/api/following.ts'
 
 export interface FollowRequest extends SessionOptions, UndoOptions {
   /** Name without the suffix. */
   readonly name: string
-}
-
-export interface EdgeState extends FollowingState {
-  readonly address: string
 }
 
 export interface Followed {
@@ -66,36 +61,6 @@ export async function followPins(request: FollowRequest): Promise<Followed & { r
   const permit = (await session.account.wallet.sign(permitText(site, key.key))).toLowerCase()
   const note = key.signNote(site, { permit, at: Date.now(), pin: cid === undefined ? undefined : { cid } })
   return { ...(await follow(session, owned, source, note)), token: key.token(permit) }
-}
-
-/** Returns the CID of a contenthash, which edges know if it names a source. Fault publish/conflict. */
-export async function liveVersion(
-  edges: readonly NetworkEdge[],
-  name: string,
-  contenthash: string,
-): Promise<string | undefined> {
-  const source = followedSource(contenthash)
-  if (source === undefined) return cidOf(contenthash)
-  const root = await agreedVersion(edges, name, source)
-  const states = root === undefined ? await readStates(edges, name) : []
-  if (root !== undefined || (states.length > 0 && states.every(state => state.root === null))) return root
-  throw new Fault('publish/conflict', `the edges do not agree on the version of ${name}`, {
-    meaning: 'Its source may have a new version at this moment.',
-    hint: `\`inxt follow ${name}\` shows the version of each edge. Try again in a minute.`,
-  })
-}
-
-/** Edges that do not answer are left out. */
-export async function readStates(
-  edges: readonly NetworkEdge[],
-  name: string,
-  source?: string,
-): Promise<EdgeState[]> {
-  const call = { params: { name }, query: { source }, timeoutMs: 5000 }
-  const states = await Promise.all(
-    edges.map(edge => callEdge(edge, followingApi.state, call).catch(withoutFault)),
-  )
-  return states.flatMap((state, i) => (state === undefined ? [] : [{ ...state, address: edges[i]!.address }]))
 }
 
 async function own(session: Session, request: FollowRequest, source: string): Promise<OwnedName> {

@@ -12,6 +12,7 @@ import { createTerminal, printJson, quiet, type Terminal } from '../../../cli/te
 import { refuseEarly } from '../../../client/access/refuse-early.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
+import type { EdgeState } from '../../../client/publish/live-version.ts'
 import { sourceText } from '../../../client/publish/point-name.ts'
 import { siteUrls } from '../../../client/publish/site-urls.ts'
 import {
@@ -22,7 +23,6 @@ import {
   startFollowing,
   stopFollowing,
 } from '../client/follow-requests.ts'
-import type { EdgeState } from '../client/follow-source.ts'
 
 export async function follow(
   typedName: string,

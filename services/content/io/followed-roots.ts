@@ -1,4 +1,4 @@
-// The versions that this edge serves for sites whose contenthash is a name of IPFS (features/ipfs/service chooses them).
+// The versions that this edge serves for sites whose contenthash is a name of IPFS (features/ipfs chooses them).
 //
 // They are read before the store opens, which would otherwise release these sites after each restart.
 

@@ -1,0 +1,3 @@
+// The commands of the features. cli/program/feature-commands.ts names the places at which they appear.
+
+export * as ipfs from './ipfs/program.ts'

@@ -1,0 +1,8 @@
+// The list of the optional features, in the order in which an edge opens them. The other files of this folder list what
+// they add to the other programs. To remove a feature, delete its folder, and each line here that names the folder.
+
+import type { Feature } from '../services/feature.ts'
+
+export const features: Readonly<Record<string, Feature>> = {
+  ipfs: { load: () => import('./ipfs/edge.ts') },
+}

@@ -1,0 +1,3 @@
+// What the features add to the package's exports (client/inxt.ts).
+
+export * from './ipfs/library.ts'

@@ -1,0 +1,3 @@
+// The operations that the features add to the dashboard's server.
+
+export {}

@@ -1,0 +1,3 @@
+// The features that add to the dashboard's page. dashboard/page/feature-pages.tsx describes what they export.
+
+export {}

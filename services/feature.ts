@@ -1,0 +1,16 @@
+// What an optional feature adds to an edge. features/index.ts lists them.
+
+import type { HealthChecks } from './health/health-checks.ts'
+import type { Host, Service } from './host.ts'
+
+export interface Feature {
+  /** The features that this one imports. They come earlier in the list. */
+  readonly needs?: readonly string[]
+  load(): Promise<{ open(host: Host, parts: EdgeParts): Promise<Service> }>
+}
+
+export interface EdgeParts {
+  /** The services that are open already, by name. */
+  readonly opened: Readonly<Record<string, Service>>
+  readonly checks: HealthChecks
+}
