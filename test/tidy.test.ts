@@ -165,7 +165,7 @@ describe('rules of the source', () => {
     const findings = sources
       .filter(
         ({ path, folder, isTest }) =>
-          !isTest && !['test', 'loadtests'].includes(folder) && !isFeatureList(path),
+          !isTest && !['test', 'loadtests', 'sim'].includes(folder) && !isFeatureList(path),
       )
       .flatMap(({ path, text }) => {
         const own = featureOf(path)

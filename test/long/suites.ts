@@ -167,6 +167,11 @@ export const suites: Readonly<Record<string, Suite>> = {
     usualS: 661,
     covers: ['client', 'services/functions'],
   },
+  features: {
+    summary: 'without each optional feature, the program builds, and publishes and serves a site',
+    command: 'test/without-features.ts',
+    covers: ['features'],
+  },
   rights: {
     summary: 'every route and command with every role and key',
     command: 'test/run.ts test/e2e/rights.test.ts',
