@@ -1,6 +1,7 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
+import { addHosting } from '../features/containers/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
@@ -8,7 +9,6 @@ import { addFeatures } from './program/feature-commands.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHelp } from './program/help.ts'
-import { addHosting } from './program/hosting.ts'
 import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addFaucet, addNetworks } from './program/networks.ts'

@@ -148,11 +148,11 @@ export const changeOrigin = lazy(origins, 'changeOrigin')
 export const purgeSite = lazy(purging, 'purgeSite')
 export const makePurgeKey = lazy(purging, 'makePurgeKey')
 export const revokePurgeKeys = lazy(purging, 'revokePurgeKeys')
-export type { FunctionLogLine } from './functions/function-log.ts'
 export type { OriginSettings } from './proxy/origin-settings.ts'
 export type { Purged, PurgeKey, PurgeRequest } from './proxy/purge-site.ts'
 export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
 export type { ExportedRequests, ExportRequest } from './request-log/export-requests.ts'
+export type { FunctionLogLine } from './request-log/function-log.ts'
 export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './request-log/read-requests.ts'
 export type { FollowRequest, RequestLogLine } from './request-log/site-logs.ts'
 export type { CountryEdge, CountryTraffic } from './usage/country-traffic.ts'
@@ -287,26 +287,41 @@ export type { ListedSecret, SecretRequest, SetSecretsRequest } from './functions
 
 // ## Applications
 
-const volumes = () => import('./hosting/volume-archives.ts')
-export const listMachines = lazy(() => import('./hosting/machines.ts'), 'listMachines')
-export const readProject = lazy(() => import('./hosting/project.ts'), 'readProject')
-export const deployApplication = lazy(() => import('./hosting/deploy-application.ts'), 'deployApplication')
-export const readApplication = lazy(() => import('./hosting/read-application.ts'), 'readApplication')
-export const scaleApplication = lazy(() => import('./hosting/scale-application.ts'), 'scaleApplication')
-export const controlApplication = lazy(() => import('./hosting/order-services.ts'), 'controlApplication')
-export const runInApplication = lazy(() => import('./hosting/run-command.ts'), 'runInApplication')
+const volumes = () => import('../features/containers/client/volume-archives.ts')
+export const listMachines = lazy(() => import('../features/containers/client/machines.ts'), 'listMachines')
+export const readProject = lazy(() => import('../features/containers/client/project.ts'), 'readProject')
+export const deployApplication = lazy(
+  () => import('../features/containers/client/deploy-application.ts'),
+  'deployApplication',
+)
+export const readApplication = lazy(
+  () => import('../features/containers/client/read-application.ts'),
+  'readApplication',
+)
+export const scaleApplication = lazy(
+  () => import('../features/containers/client/scale-application.ts'),
+  'scaleApplication',
+)
+export const controlApplication = lazy(
+  () => import('../features/containers/client/order-services.ts'),
+  'controlApplication',
+)
+export const runInApplication = lazy(
+  () => import('../features/containers/client/run-command.ts'),
+  'runInApplication',
+)
 export const exportVolume = lazy(volumes, 'exportVolume')
 export const importVolume = lazy(volumes, 'importVolume')
-export type { ApplicationResponse } from '../services/hosting/api.ts'
-export type { RunningApplication } from './hosting/await-application.ts'
-export type { DeployedApplication, DeployRequest } from './hosting/deploy-application.ts'
-export type { MachineRequest } from './hosting/machine-access.ts'
-export type { MachinesRequest, OfferedMachine } from './hosting/machines.ts'
-export type { ControlRequest, OrderResult } from './hosting/order-services.ts'
-export type { Project } from './hosting/project.ts'
-export type { CommandRequest, CommandResult } from './hosting/run-command.ts'
-export type { ScaleRequest } from './hosting/scale-application.ts'
-export type { VolumeRequest } from './hosting/volume-archives.ts'
+export type { ApplicationResponse } from '../features/containers/api.ts'
+export type { RunningApplication } from '../features/containers/client/await-application.ts'
+export type { DeployedApplication, DeployRequest } from '../features/containers/client/deploy-application.ts'
+export type { MachineRequest } from '../features/containers/client/machine-access.ts'
+export type { MachinesRequest, OfferedMachine } from '../features/containers/client/machines.ts'
+export type { ControlRequest, OrderResult } from '../features/containers/client/order-services.ts'
+export type { Project } from '../features/containers/client/project.ts'
+export type { CommandRequest, CommandResult } from '../features/containers/client/run-command.ts'
+export type { ScaleRequest } from '../features/containers/client/scale-application.ts'
+export type { VolumeRequest } from '../features/containers/client/volume-archives.ts'
 
 // ## Services
 

@@ -4,6 +4,7 @@
 // the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
 import { mergeTables } from '../base/merge-tables.ts'
+import { hostingSettings } from '../features/containers/settings.ts'
 import * as features from '../features/settings.ts'
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'
@@ -16,7 +17,6 @@ import { domainSettings } from './domain-settings.ts'
 import { edgeSettings } from './edge-settings.ts'
 import { ensSettings } from './ens-settings.ts'
 import { functionSettings } from './function-settings.ts'
-import { hostingSettings } from './hosting-settings.ts'
 import { httpSettings } from './http-settings.ts'
 import { ipfsSettings } from './ipfs-settings.ts'
 import { overlaySettings } from './overlay-settings.ts'

@@ -1,5 +1,7 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
+import { openHosting } from '../features/containers/edge.ts'
+import { applicationSource } from '../features/containers/service/pod-addresses.ts'
 import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
 import type { DiscoveryService } from '../services/discovery/discovery.ts'
@@ -9,8 +11,6 @@ import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
 import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'
-import { openHosting } from '../services/hosting/hosting.ts'
-import { applicationSource } from '../services/hosting/pod-addresses.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { shareFullOrigins } from '../services/proxy/io/share-full-origins.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'

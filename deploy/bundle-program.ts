@@ -33,8 +33,8 @@ const workerEntries = [
   'registry-contract/io/wallet/registration-child.ts',
   'services/io/sqlite/main.ts',
   'services/functions/io/strip-types-worker.ts',
-  'services/hosting/io/port-forwarder.ts',
-  'services/hosting/privileged/main.ts',
+  'features/containers/service/io/port-forwarder.ts',
+  'features/containers/service/privileged/main.ts',
 ].filter(path => existsSync(join(root, /^features\/[^/]+/.exec(path)?.[0] ?? '')))
 /** Libraries that are not bundled: they have native code or threads, or few commands load them. */
 const external = /^(@chainsafe\/blst|@lodestar|esbuild|mmdb-lib|pino|solc)(\/|$)/

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { edgeApi } from '../base/api/edge.ts'
 import { type JsonRoute, readResponse } from '../base/api/response.ts'
 import { callEdge } from '../base/io/edge-client.ts'
-import { hostingApi } from '../services/hosting/api.ts'
+import { hostingApi } from '../features/containers/api.ts'
 import { publisherApi } from '../services/publish/api/publisher.ts'
 
 test('fields and words of later versions are tolerated', () => {

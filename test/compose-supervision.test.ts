@@ -3,11 +3,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthOf, unpackedService } from '../client/hosting/pack-services.ts'
-import type { ServiceOrder } from '../services/hosting/api.ts'
-import { readCompose } from '../services/hosting/compose/compose-file.ts'
-import { type Definition, Supervisor } from '../services/hosting/supervisor.ts'
-import { type Script, TestContainers } from '../services/hosting/testing-containers.ts'
+import type { ServiceOrder } from '../features/containers/api.ts'
+import { healthOf, unpackedService } from '../features/containers/client/pack-services.ts'
+import { readCompose } from '../features/containers/service/compose/compose-file.ts'
+import { type Definition, Supervisor } from '../features/containers/service/supervisor.ts'
+import { type Script, TestContainers } from '../features/containers/service/testing-containers.ts'
 import { TestClock } from '../services/testing-clock.ts'
 
 interface Row {

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthOf, unpackedService } from '../client/hosting/pack-services.ts'
-import type { ServiceOrder } from '../services/hosting/api.ts'
-import { readCompose } from '../services/hosting/compose/compose-file.ts'
-import { chooseOverlapping, overlapsAfter } from '../services/hosting/overlapping-services.ts'
-import { Supervisor } from '../services/hosting/supervisor.ts'
-import { type Script, TestContainers } from '../services/hosting/testing-containers.ts'
+import type { ServiceOrder } from '../features/containers/api.ts'
+import { healthOf, unpackedService } from '../features/containers/client/pack-services.ts'
+import { readCompose } from '../features/containers/service/compose/compose-file.ts'
+import { chooseOverlapping, overlapsAfter } from '../features/containers/service/overlapping-services.ts'
+import { Supervisor } from '../features/containers/service/supervisor.ts'
+import { type Script, TestContainers } from '../features/containers/service/testing-containers.ts'
 import { TestClock } from '../services/testing-clock.ts'
 
 const web = 'ports: ["80"], restart: always, healthcheck: { test: x, interval: 5s }'

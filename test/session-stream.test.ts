@@ -9,10 +9,10 @@ import { silentLog } from '../base/io/log.ts'
 import { keyText } from '../base/io/pinned/key-certificate.ts'
 import { encodeFrame, readFrames } from '../base/typed-frames.ts'
 import type { UncheckedRequest } from '../edge/serve-route.ts'
+import { hostingApi } from '../features/containers/api.ts'
+import { sessionRoutes } from '../features/containers/service/io/sessions.ts'
+import { kinds } from '../features/containers/service/session-frames.ts'
 import type { Host } from '../services/host.ts'
-import { hostingApi } from '../services/hosting/api.ts'
-import { sessionRoutes } from '../services/hosting/io/sessions.ts'
-import { kinds } from '../services/hosting/session-frames.ts'
 import { serveRoutes } from './serve-routes.ts'
 
 test('a ticket opens one session over pinned TLS, and only for its holder', async () => {

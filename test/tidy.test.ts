@@ -65,7 +65,7 @@ const mayImport: Record<string, readonly string[]> = {
     'services/discovery',
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
-    'services/hosting',
+    'features/containers/service',
     'services/content/io/agreed-version.ts',
     'services/key-value',
     'services/payments',

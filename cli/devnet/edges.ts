@@ -13,7 +13,7 @@ import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
-import { lockName } from '../../services/hosting/privileged/places.ts'
+import { lockName } from '../../services/io/hosting-places.ts'
 import type { Attestation, IpcMessage, Order } from './ipc-message.ts'
 import type { EdgePlan } from './plan.ts'
 

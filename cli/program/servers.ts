@@ -241,7 +241,9 @@ export function addEdge(program: Command): void {
   example(edge.command('runtime'), 'sudo inxt edge runtime --end-all')
     .description('manage containers and volumes for the edge, as the service inxt-hosting does')
     .option('--end-all', 'stop the containers of a stopped edge, and exit', false)
-    .action(async options => (await import('../commands/edge/runtime.ts')).edgeRuntime(options))
+    .action(async options =>
+      (await import('../../features/containers/commands/server/runtime.ts')).edgeRuntime(options),
+    )
 
   addBackup(edge)
   addStakeCommands(edge)

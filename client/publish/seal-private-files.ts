@@ -39,8 +39,8 @@ import { applicationIn, parseRedirects, tunnelIn } from '../../edge/sites/redire
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 import { failurePageName, ruleFiles } from '../../edge/sites/rule-files.ts'
 import { smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
+import { applicationFile } from '../../features/containers/service/application.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { applicationFile } from '../../services/hosting/application.ts'
 import { importComment } from '../proxy/proxy-site.ts'
 import { withOriginSalt } from './origin-salt.ts'
 

@@ -99,7 +99,7 @@ async function switchTo(
 ): Promise<SwitchedVersion> {
   const name = await siteOf(request)
   const root = await rootOf(request.version, request)
-  const { refuseVolumeMove } = await import('../hosting/read-application.ts')
+  const { refuseVolumeMove } = await import('../../features/containers/client/read-application.ts')
   await refuseVolumeMove(request.network, name, root, request.openWallet)
   return switchVersion({ ...request, name, root }, kind)
 }

@@ -6,9 +6,9 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { type LoggedRequest, requestLogApi } from '../../services/request-log/api.ts'
 import { type LogRequest, openEdgeLogs } from '../edges/edge-logs.ts'
 import { reportMissingEdges } from '../edges/incomplete-list.ts'
-import { type FunctionLogLine, openFunctionLog } from '../functions/function-log.ts'
 import { openWayToEdges } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
+import { type FunctionLogLine, openFunctionLog } from './function-log.ts'
 
 export type RequestLogLine = LoggedRequest & { readonly edge: string }
 

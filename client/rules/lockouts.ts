@@ -32,7 +32,7 @@ async function checkApplication({ chain, edges, name, contenthash }: Site): Prom
   return callersWarning(name, settings.origins)
 }
 
-/** A forwarded request would skip the rule, so edges refuse it (services/hosting/callers.ts). */
+/** A forwarded request would skip the rule, so edges refuse it (features/containers/service/callers.ts). */
 export function callersWarning(name: string, origins: readonly string[]): string | undefined {
   const own = origins
     .map(one => applicationIn(one))

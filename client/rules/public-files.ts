@@ -18,8 +18,8 @@ import {
   protectedFilesOf,
   protectedPathsOfRules,
 } from '../../edge/sites/protected-paths.ts'
+import { applicationFile } from '../../features/containers/service/application.ts'
 import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { applicationFile } from '../../services/hosting/application.ts'
 import { isInForce, ruleApi } from '../../services/rules/api.ts'
 import { readRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'

@@ -7,11 +7,11 @@ import { checkRule } from '../../edge/rules/check-rule.ts'
 import { refuseReservedPaths } from '../../edge/rules/encoded-rule.ts'
 import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
+import { confirmClosedIngresses } from '../../features/containers/client/further-ingresses.ts'
 import { isInForce, isPass, type RuleChange } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import type { TrustChoice } from '../trust/choose-edges.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
-import { confirmClosedIngresses } from './further-ingresses.ts'
 import {
   confirmWeakening,
   findLivePublicFiles,

@@ -11,7 +11,7 @@ import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { parseNamedPaths, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
-import { applicationFile } from '../../services/hosting/application.ts'
+import { applicationFile } from '../../features/containers/service/application.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 
 export interface VersionTraits {

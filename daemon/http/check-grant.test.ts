@@ -4,6 +4,8 @@ import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
 import { serve } from '../../edge/serve-route.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
+import { hostingApi } from '../../features/containers/api.ts'
+import { commandRoute } from '../../features/containers/service/command-route.ts'
 import {
   commandRoot,
   decodeGrant,
@@ -15,8 +17,6 @@ import {
 } from '../../registry-contract/signed/upload-grant.ts'
 import { createGrantCheck } from '../../services/access/check-grant.ts'
 import { accessFor } from '../../services/access/io/testing-access.ts'
-import { hostingApi } from '../../services/hosting/api.ts'
-import { commandRoute } from '../../services/hosting/command-route.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { smokeTestApi } from '../../services/publish/api/smoke-test.ts'
 import { createVisitsRoutes } from '../../services/usage/visits-routes.ts'

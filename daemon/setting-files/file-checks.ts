@@ -85,14 +85,14 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
   'redis.serversFile': { check: async file => (await readServersFile(file)).problems, isRequired: always },
   'hosting.kubeconfig': {
     async check(file) {
-      const { ClusterApi } = await import('../../services/hosting/io/cluster-api.ts')
+      const { ClusterApi } = await import('../../features/containers/service/io/cluster-api.ts')
       new ClusterApi(file).close()
       return []
     },
   },
   'hosting.registryAuth': {
     check: reading(async file =>
-      (await import('../../services/hosting/io/push-image.ts')).checkAuthFile(file),
+      (await import('../../features/containers/service/io/push-image.ts')).checkAuthFile(file),
     ),
   },
   'content.denyLists': {

@@ -218,7 +218,7 @@ const leftOut = [
   'hosting/archives',
   'hosting/containers.conf',
   'hosting/.*',
-  // A backup has a snapshot in place of each disk (services/hosting/privileged/volume-backup.ts)
+  // A backup has a snapshot in place of each disk (features/containers/service/privileged/volume-backup.ts)
   'hosting/volumes/*/*',
 ]
 

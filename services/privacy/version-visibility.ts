@@ -13,10 +13,10 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { settingsFiles } from '../../edge/sites/rule-files.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
+import { applicationFile } from '../../features/containers/service/application.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { optionsBytesMax } from '../functions/options-file.ts'
-import { applicationFile } from '../hosting/application.ts'
 import type { SiteFiles } from '../site-files.ts'
 
 export interface VersionSources {

@@ -2,9 +2,9 @@
 // they cannot answer everybody. The real rules of each machine, which see the others a few seconds late.
 
 import { seededRandom } from '../../base/random.ts'
-import { hostingSettings } from '../../config/hosting-settings.ts'
-import { Autoscaling } from '../../services/hosting/autoscaling.ts'
-import { isChosen } from '../../services/hosting/placement.ts'
+import { Autoscaling } from '../../features/containers/service/autoscaling.ts'
+import { isChosen } from '../../features/containers/service/placement.ts'
+import { hostingSettings } from '../../features/containers/settings.ts'
 
 export interface GrowthOptions {
   readonly seed: number

@@ -4,8 +4,8 @@
 // The liars are edges too, and say the same of each other when they measure.
 
 import { integerBelow, type Random, seededRandom } from '../../base/random.ts'
+import { misfit } from '../../features/containers/service/placement.ts'
 import { measurersOf, measuringOrder, summaryOf } from '../../overlay/offers/measurement.ts'
-import { misfit } from '../../services/hosting/placement.ts'
 
 export interface LiarsResult {
   /** Share of too slow machines among those that qualify by their own declaration. */

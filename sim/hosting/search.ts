@@ -9,6 +9,7 @@
 // Machines are in ten countries, and each asker has an order of them, as by distance.
 
 import { integerBelow, type Random, seededRandom, shuffle } from '../../base/random.ts'
+import { misfit } from '../../features/containers/service/placement.ts'
 import { searchOffers } from '../../overlay/offers/find-machines.ts'
 import { countryPrefix, encodeOffer, type Offer, offerKey, shortId } from '../../overlay/offers/offer.ts'
 import { letters } from '../../overlay/offers/z-order.ts'
@@ -17,7 +18,6 @@ import type { GridKey } from '../../overlay/pgrid/path.ts'
 import { wideQueries } from '../../overlay/pgrid/queries/query-context.ts'
 import { idOf, Trie, type TriePeer, unsignedRecord } from '../../overlay/pgrid/testing-trie.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
-import { misfit } from '../../services/hosting/placement.ts'
 import { pathsFor } from '../grid/paths.ts'
 
 export interface SearchOptions {

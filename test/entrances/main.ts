@@ -6,7 +6,7 @@ import { copyFile, mkdir, mkdtempDisposable, readFile, symlink, writeFile } from
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, test } from 'node:test'
-import type { DeployedApplication } from '../../client/hosting/deploy-application.ts'
+import type { DeployedApplication } from '../../features/containers/client/deploy-application.ts'
 import { copyProgram, packImage } from '../e2e/container-image.ts'
 import { startTeamNetwork } from '../e2e/team-network.ts'
 import { processesNaming, type Ran, until } from '../harness/processes.ts'

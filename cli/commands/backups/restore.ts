@@ -12,6 +12,12 @@ import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
+import {
+  installHostingPackages,
+  installHostingService,
+  settleRestored,
+  usesPodman,
+} from '../../../features/containers/commands/server/hosting-service.ts'
 import { recordDestination } from '../../../services/backups/io/destinations.ts'
 import { refusedCopy } from '../../../services/backups/io/restored-copy.ts'
 import { readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
@@ -26,12 +32,6 @@ import { openChainFor } from '../../open-chain.ts'
 import { promptSecret } from '../../passphrase-prompt.ts'
 import { isAttended, markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import {
-  installHostingPackages,
-  installHostingService,
-  settleRestored,
-  usesPodman,
-} from '../edge/hosting-service.ts'
 import { installSandbox } from '../edge/install-engine.ts'
 import { disableUnits } from '../edge/remove-service.ts'
 import { rememberNetwork } from '../edge/server-files.ts'

@@ -10,10 +10,10 @@ import { checkChanges, checkEdges } from '../../../client/checks/edges.ts'
 import { verdictOf } from '../../../client/checks/verdict.ts'
 import type { EdgeReport } from '../../../client/edges/status.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
+import { checkHosting } from '../../../features/containers/commands/server/check-hosting.ts'
+import { podmanProblem } from '../../../features/containers/service/privileged/container-podman.ts'
 import { Problems } from '../../../services/health/problems.ts'
-import { podmanProblem } from '../../../services/hosting/privileged/container-podman.ts'
 import { endpointProblem } from '../../../services/names/standing-text.ts'
-import { checkHosting } from './check-hosting.ts'
 import { type CheckedEdge, checkStake, MachineCheck } from './check-machine.ts'
 
 test('the clock of an only server gets a tick only if a chain of others was compared', async () => {

@@ -16,6 +16,7 @@ import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { sharingSettings } from '../../../config/sharing-settings.ts'
+import { usualOffer } from '../../../features/containers/commands/server/hosting-offer.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,
@@ -26,9 +27,8 @@ import {
 import { accepts } from '../../../registry-contract/built-in/edge-views.ts'
 import { askEdge } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
-import { serviceFolder } from '../../../services/hosting/privileged/places.ts'
+import { serviceFolder } from '../../../services/io/hosting-places.ts'
 import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
-import { usualOffer } from './hosting-offer.ts'
 import { inspectMachine } from './own-addresses.ts'
 
 export interface SettingOptions {

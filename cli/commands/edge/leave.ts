@@ -78,7 +78,9 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     const { leaveNetwork } = await import('../network/remove.ts')
     await leaveNetwork({ settings, chain, wallet }, options)
     // Containers would outlive the edge.
-    return await (await import('./hosting-service.ts')).removeHostingService(resolve(data))
+    return await (
+      await import('../../../features/containers/commands/server/hosting-service.ts')
+    ).removeHostingService(resolve(data))
   }
   // A restored backup may withdraw the stake of a lost server, but not that of a running one.
   const original = await readOriginal(data)

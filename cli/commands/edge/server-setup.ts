@@ -18,18 +18,29 @@ import { service, withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { listenAddresses, ownEndpoint } from '../../../config/listen-addresses.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
+import { requireRecentPodman } from '../../../features/containers/commands/server/check-hosting.ts'
+import {
+  awaitOffer,
+  type Offer,
+  refusalOf,
+} from '../../../features/containers/commands/server/hosting-offer.ts'
+import {
+  installHostingPackages,
+  installHostingService,
+  removeHostingService,
+  usesPodman,
+} from '../../../features/containers/commands/server/hosting-service.ts'
+import { tryRuntime } from '../../../features/containers/service/privileged/open-runtime.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { isSameAddress } from '../../../registry-contract/built-in/whereabouts.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
-import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
 import { reportError } from '../../report-error.ts'
 import { printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { beginUpgrade } from '../upgrade/first-start.ts'
 import { checkFirewall } from './check-firewall.ts'
-import { requireRecentPodman } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import {
   type DerivedSettings,
@@ -41,13 +52,6 @@ import {
   withOwnEdge,
 } from './derive-settings.ts'
 import { withExternalAccount } from './external-account.ts'
-import { awaitOffer, type Offer, refusalOf } from './hosting-offer.ts'
-import {
-  installHostingPackages,
-  installHostingService,
-  removeHostingService,
-  usesPodman,
-} from './hosting-service.ts'
 import { installSandbox } from './install-engine.ts'
 import { keyFileIn, profileIn, rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, type SettingsFile } from './settings-file.ts'

@@ -6,11 +6,11 @@ import { typedLine } from '../../../base/io/shell.ts'
 import { shutdownSignal } from '../../../base/io/shutdown-signal.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableJson, printableLines, printableText } from '../../../base/text/printable-text.ts'
-import type { FunctionLogLine } from '../../../client/functions/function-log.ts'
 import type { SiteRequest } from '../../../client/operations/site-request.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
 import type { ExportFormat } from '../../../client/request-log/export-formats.ts'
 import { exportRequests } from '../../../client/request-log/export-requests.ts'
+import type { FunctionLogLine } from '../../../client/request-log/function-log.ts'
 import { type RequestQuery, readRequests } from '../../../client/request-log/read-requests.ts'
 import {
   followLogs,

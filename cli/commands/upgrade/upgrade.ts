@@ -14,14 +14,18 @@ import { poll } from '../../../base/io/poll.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { hostingApi } from '../../../services/hosting/api.ts'
+import { hostingApi } from '../../../features/containers/api.ts'
+import {
+  awaitApplications,
+  runningApplications,
+  unhealthyApplications,
+} from '../../../features/containers/commands/server/compare-applications.ts'
 import { formatOfFolder } from '../../../services/io/folder-format.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
 import { servicePaths } from '../resolver/installed-paths.ts'
 import { launcherIn } from './assemble-release.ts'
-import { awaitApplications, runningApplications, unhealthyApplications } from './compare-applications.ts'
 import { awaitHealth } from './compare-health.ts'
 import { EdgePages } from './compare-pages.ts'
 import {

@@ -1,12 +1,12 @@
 // The application that runs under the name of a site, and the services that machines have registered below it.
 
+import { applicationText, machineState } from '../../../features/containers/page/application-state.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, InTerminal, Message, type Tone } from '../controls/states.tsx'
 import { msText, timeText } from '../format-text.ts'
-import { applicationText, machineState } from '../hosting/application-state.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { FunctionLogLine } from '../../../client/functions/function-log.ts'
+import type { FunctionLogLine } from '../../../client/request-log/function-log.ts'
 import type { RequestLogLine } from '../../../client/request-log/site-logs.ts'
 import type { InputOf, OperationName } from '../../server/operations/all-operations.ts'
 import { Search } from '../controls/fields.tsx'

@@ -4,9 +4,6 @@ import * as v from 'valibot'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../../../client/functions/site-secrets.ts'
-import { controlApplication } from '../../../client/hosting/order-services.ts'
-import { readApplication } from '../../../client/hosting/read-application.ts'
-import { scaleApplication } from '../../../client/hosting/scale-application.ts'
 import {
   deleteValue,
   getValue,
@@ -17,6 +14,9 @@ import {
 import { SiteValues } from '../../../client/key-value/site-values.ts'
 import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { requireYes } from '../../../client/operations/signed-request.ts'
+import { controlApplication } from '../../../features/containers/client/order-services.ts'
+import { readApplication } from '../../../features/containers/client/read-application.ts'
+import { scaleApplication } from '../../../features/containers/client/scale-application.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { valueDigest } from '../../../services/key-value/site-keys.ts'
 import { flag, operation, site, text, whole } from './operation.ts'

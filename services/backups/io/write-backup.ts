@@ -24,6 +24,7 @@ import { type SettingName, type Settings, settingDefinitions } from '../../../co
 import { blockBytesMax } from '../../../content/dag/block.ts'
 import { parseCid, verifies } from '../../../content/dag/cid.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
+import { addVolumes } from '../../../features/containers/service/io/volume-parts.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import { classOfFile, isBackedUp } from '../data-files.ts'
 import {
@@ -39,7 +40,6 @@ import {
 } from './archive.ts'
 import { type MissingParts, missingParts, referencedBlocks } from './missing-parts.ts'
 import { openScratchFolder } from './scratch-folder.ts'
-import { addVolumes } from './volume-parts.ts'
 
 /** All paths are absolute. */
 export interface BackupSource {
