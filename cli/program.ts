@@ -1,7 +1,6 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
-import { addHosting } from '../features/containers/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
@@ -47,7 +46,6 @@ addFunctions(program)
 addFeatures('functions', program)
 
 program.commandsGroup('Applications and services:')
-addHosting(program)
 addFeatures('applications', program)
 addServices(program)
 addDiscovery(program)

@@ -285,44 +285,6 @@ export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
 export type { ListedSecret, SecretRequest, SetSecretsRequest } from './functions/site-secrets.ts'
 
-// ## Applications
-
-const volumes = () => import('../features/containers/client/volume-archives.ts')
-export const listMachines = lazy(() => import('../features/containers/client/machines.ts'), 'listMachines')
-export const readProject = lazy(() => import('../features/containers/client/project.ts'), 'readProject')
-export const deployApplication = lazy(
-  () => import('../features/containers/client/deploy-application.ts'),
-  'deployApplication',
-)
-export const readApplication = lazy(
-  () => import('../features/containers/client/read-application.ts'),
-  'readApplication',
-)
-export const scaleApplication = lazy(
-  () => import('../features/containers/client/scale-application.ts'),
-  'scaleApplication',
-)
-export const controlApplication = lazy(
-  () => import('../features/containers/client/order-services.ts'),
-  'controlApplication',
-)
-export const runInApplication = lazy(
-  () => import('../features/containers/client/run-command.ts'),
-  'runInApplication',
-)
-export const exportVolume = lazy(volumes, 'exportVolume')
-export const importVolume = lazy(volumes, 'importVolume')
-export type { ApplicationResponse } from '../features/containers/api.ts'
-export type { RunningApplication } from '../features/containers/client/await-application.ts'
-export type { DeployedApplication, DeployRequest } from '../features/containers/client/deploy-application.ts'
-export type { MachineRequest } from '../features/containers/client/machine-access.ts'
-export type { MachinesRequest, OfferedMachine } from '../features/containers/client/machines.ts'
-export type { ControlRequest, OrderResult } from '../features/containers/client/order-services.ts'
-export type { Project } from '../features/containers/client/project.ts'
-export type { CommandRequest, CommandResult } from '../features/containers/client/run-command.ts'
-export type { ScaleRequest } from '../features/containers/client/scale-application.ts'
-export type { VolumeRequest } from '../features/containers/client/volume-archives.ts'
-
 // ## Services
 
 export const registerService = lazy(() => import('./discovery/register-service.ts'), 'registerService')

@@ -1,7 +1,6 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
-import { openHosting } from '../features/containers/edge.ts'
-import { applicationSource } from '../features/containers/service/pod-addresses.ts'
+import { applicationSource } from '../edge/sites/applications.ts'
 import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
 import type { DiscoveryService } from '../services/discovery/discovery.ts'
@@ -52,10 +51,11 @@ export async function openServices(
     trust: trust ? { routes: trustRoutes(host, trust) } : {},
     keyValue,
     tunnelOrigins,
-    functions,
-    hosting: await openHosting(host, keyValue.acceptClient, checks, (site, ...file) =>
-      functions.privateVersions.ruleFileOf(host.tenures.keyOf(site), ...file),
-    ),
+    functions: {
+      ...functions,
+      decryptRuleFile: (site, ...file) =>
+        functions.privateVersions.ruleFileOf(host.tenures.keyOf(site), ...file),
+    },
     handover: await openHandover(host),
     proxy,
     requestLog: openRequestLog(host),

@@ -1,3 +1,4 @@
 // The commands of the features. cli/program/feature-commands.ts names the places at which they appear.
 
+export * as containers from './containers/program.ts'
 export * as ipfs from './ipfs/program.ts'

@@ -1,3 +1,4 @@
 // What the features add to the package's exports (client/inxt.ts).
 
+export * from './containers/library.ts'
 export * from './ipfs/library.ts'

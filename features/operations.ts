@@ -1,3 +1,3 @@
 // The operations that the features add to the dashboard's server.
 
-export {}
+export { operations as containers } from './containers/operations.ts'

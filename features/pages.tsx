@@ -1,3 +1,3 @@
-// The features that add to the dashboard's page. dashboard/page/feature-pages.tsx describes what they export.
+// The features that add to the dashboard's page. dashboard/page/page-parts.tsx describes what they export.
 
-export {}
+export * as containers from './containers/pages.tsx'

@@ -10,6 +10,8 @@ const parts: Record<Exclude<keyof Service, 'routes'>, true> = {
   application: true,
   proxy: true,
   requestLog: true,
+  acceptClient: true,
+  decryptRuleFile: true,
   storeReplicas: true,
   tunnels: true,
   connectTunnel: true,

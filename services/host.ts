@@ -45,6 +45,7 @@ import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
+import type { AcceptClient } from './io/accept-client.ts'
 import type { StoreReplicas } from './monitoring/isolation.ts'
 import type { ProcessMemory } from './process-memory.ts'
 import type { SiteLogs } from './site-logs.ts'
@@ -143,6 +144,14 @@ export interface Service {
     share(group: ThreadGroup): void
   }
   readonly requestLog?: SharedPart
+  readonly acceptClient?: AcceptClient
+  /** Reads a rule file of an encrypted version. */
+  readonly decryptRuleFile?: (
+    site: string,
+    root: string,
+    path: string,
+    signal: AbortSignal,
+  ) => Promise<Uint8Array | undefined>
   /** Returns the replicas of each store that this edge knows. */
   readonly storeReplicas?: () => readonly StoreReplicas[]
   readonly tunnels?: {

@@ -65,7 +65,6 @@ const mayImport: Record<string, readonly string[]> = {
     'services/discovery',
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
-    'features/containers/service',
     'services/content/io/agreed-version.ts',
     'services/key-value',
     'services/payments',
@@ -86,12 +85,12 @@ const mayImport: Record<string, readonly string[]> = {
 const belowServices = ['base', 'config', ...coreFolders]
 const sharedServices = ['access', 'chain', 'content', 'health', 'io']
 const servicesUsedBy: Record<string, readonly string[]> = {
-  backups: ['domains', 'hosting', 'key-value'],
+  backups: ['domains', 'key-value'],
   certificates: ['domains'],
   functions: ['key-value'],
   monitoring: ['backups', 'domains', 'names', 'usage'],
   partners: ['backups'],
-  privacy: ['functions', 'hosting'],
+  privacy: ['functions'],
   recovery: ['backups', 'domains', 'partners', 'team'],
   selection: ['reputation'],
 }
@@ -107,6 +106,8 @@ const layers: Readonly<Record<string, string>> = {
   'settings.ts': 'config',
   client: 'client',
   'library.ts': 'client',
+  'client-steps.ts': 'client',
+  'server.ts': 'cli',
   commands: 'cli',
   'program.ts': 'cli',
   'operations.ts': 'dashboard/server',
@@ -153,9 +154,13 @@ describe('rules of the source', () => {
         const isAllowed = [folder, ...allowed].some(start => `${inLayer(other)}/`.startsWith(`${start}/`))
         const isPublic = other === 'package.json' || (isApi(other) && !belowServices.includes(folder!))
         const isOwn =
-          folder === 'client' && featureOf(other) !== undefined && inLayer(other).startsWith('services/')
+          ['client', 'sim'].includes(folder!) &&
+          featureOf(other) !== undefined &&
+          inLayer(other).startsWith('services/')
+        const isLayerless = featureOf(other) !== undefined && inLayer(other) === other
         const isListed = isFeatureList(other) && !['base', ...coreFolders].includes(folder!)
-        if (!isAllowed && !isPublic && !isOwn && !isListed) findings.push(`${path} imports ${other}`)
+        if (!isAllowed && !isPublic && !isOwn && !isLayerless && !isListed)
+          findings.push(`${path} imports ${other}`)
       }
     }
     expectNone(findings)

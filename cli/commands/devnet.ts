@@ -18,8 +18,6 @@ import { rememberDevnet } from '../../client/io/network-list.ts'
 import { type Network, writeNetwork } from '../../client/network/network-profile.ts'
 import { startDashboard } from '../../dashboard/server/start.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
-import { devnetHostingHint } from '../../features/containers/client/devnet-hosting-hint.ts'
-import { containerProblem } from '../../features/containers/service/privileged/container-podman.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
@@ -48,6 +46,7 @@ import { startDevnetResolver } from '../devnet/resolver.ts'
 import { printEvent, printGuide, type RunningDevnet } from '../devnet/summary.ts'
 import { awaitMembership } from '../devnet/wait-ready.ts'
 import { createTerminal, faultLines, printNote, type Terminal } from '../terminal.ts'
+import { eachPart } from './edge/server-parts.ts'
 
 const suffix = 'inxt'
 const dashboardPort = 5390
@@ -232,9 +231,7 @@ class DevnetStart {
 
   async #startEdges(): Promise<EdgeProcesses> {
     const plan = this.#plan
-    const problem = await containerProblem()
-    if (problem !== undefined) printNote(this.#terminal, `no applications: ${problem}. ${devnetHostingHint}`)
-    const hosting = { run: problem === undefined ? 'on' : 'off' }
+    const ofFeatures = await eachPart(part => part.devnetSettings?.(text => printNote(this.#terminal, text)))
     const processes = this.#stack.use(
       new EdgeProcesses(plan.members, (member, stopping) =>
         startEdge(member, {
@@ -250,7 +247,7 @@ class DevnetStart {
         await writeWallet(join(member.folder, 'operator.json'), member.number)
         await writeFile(
           member.configFile,
-          `${JSON.stringify({ ...settingsOf(plan, member.address), hosting }, null, 2)}\n`,
+          `${JSON.stringify(Object.assign(settingsOf(plan, member.address), ...ofFeatures), null, 2)}\n`,
         )
         await processes.start(member.number)
         advance(1)

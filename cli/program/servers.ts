@@ -3,6 +3,7 @@
 import { Argument, type Command, Option } from 'commander'
 import type { StandaloneHttpOptions } from '../../daemon/standalone/http-server.ts'
 import type { StandaloneOptions } from '../../daemon/standalone/name-server.ts'
+import { addFeatures } from './feature-commands.ts'
 import {
   collect,
   example,
@@ -238,13 +239,7 @@ export function addEdge(program: Command): void {
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
     )
 
-  example(edge.command('runtime'), 'sudo inxt edge runtime --end-all')
-    .description('manage containers and volumes for the edge, as the service inxt-hosting does')
-    .option('--end-all', 'stop the containers of a stopped edge, and exit', false)
-    .action(async options =>
-      (await import('../../features/containers/commands/server/runtime.ts')).edgeRuntime(options),
-    )
-
+  addFeatures('edge', edge)
   addBackup(edge)
   addStakeCommands(edge)
 }

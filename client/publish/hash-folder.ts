@@ -21,11 +21,11 @@ import {
   type SkippedEntry,
   scanFolder,
 } from '../../content/io/scan-folder.ts'
+import { applicationFile } from '../../edge/sites/applications.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseNamedPaths, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
-import { applicationFile } from '../../features/containers/service/application.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
 import { type Flaw, withStoredPaths } from '../gate/flaw.ts'
 import { type PrivateValueOptions, refusePrivateValues } from '../gate/private-values.ts'

@@ -30,6 +30,7 @@ import {
   privateIndexFile,
   privatePathOf,
 } from '../../content/private-files.ts'
+import { applicationFile } from '../../edge/sites/applications.ts'
 import { placeholderOf, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import { environmentFile } from '../../edge/sites/environment-file.ts'
 import { FunctionRoutes, optionsFile, placementSchema, workerName } from '../../edge/sites/function-routes.ts'
@@ -39,7 +40,6 @@ import { applicationIn, parseRedirects, tunnelIn } from '../../edge/sites/redire
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 import { failurePageName, ruleFiles } from '../../edge/sites/rule-files.ts'
 import { smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
-import { applicationFile } from '../../features/containers/service/application.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { importComment } from '../proxy/proxy-site.ts'
 import { withOriginSalt } from './origin-salt.ts'

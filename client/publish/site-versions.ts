@@ -5,6 +5,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { versionId } from '../../edge/sites/version-hosts.ts'
 import { readRights } from '../access/rights.ts'
 import { liveEdges } from '../edges/status.ts'
+import { featureSteps } from '../feature-steps.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { addressesOf } from '../network/network-profile.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
@@ -99,8 +100,7 @@ async function switchTo(
 ): Promise<SwitchedVersion> {
   const name = await siteOf(request)
   const root = await rootOf(request.version, request)
-  const { refuseVolumeMove } = await import('../../features/containers/client/read-application.ts')
-  await refuseVolumeMove(request.network, name, root, request.openWallet)
+  for (const steps of featureSteps) await steps.beforeSwitch?.(request, name, root)
   return switchVersion({ ...request, name, root }, kind)
 }
 

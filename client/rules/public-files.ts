@@ -11,6 +11,7 @@ import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { decodeRule } from '../../edge/rules/encoded-rule.ts'
+import { applicationFile } from '../../edge/sites/applications.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parsePattern } from '../../edge/sites/path-pattern.ts'
 import {
@@ -18,7 +19,6 @@ import {
   protectedFilesOf,
   protectedPathsOfRules,
 } from '../../edge/sites/protected-paths.ts'
-import { applicationFile } from '../../features/containers/service/application.ts'
 import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isInForce, ruleApi } from '../../services/rules/api.ts'
 import { readRights } from '../access/rights.ts'

@@ -7,8 +7,8 @@ import { checkRule } from '../../edge/rules/check-rule.ts'
 import { refuseReservedPaths } from '../../edge/rules/encoded-rule.ts'
 import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isProtective, type SiteRule } from '../../edge/rules/site-rule.ts'
-import { confirmClosedIngresses } from '../../features/containers/client/further-ingresses.ts'
 import { isInForce, isPass, type RuleChange } from '../../services/rules/api.ts'
+import { featureSteps } from '../feature-steps.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import type { TrustChoice } from '../trust/choose-edges.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
@@ -158,7 +158,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       await (await import('../trust/require-trust.ts')).requireTrust(chain, request, name)
     const site = { chain, edges: request.network.edges, name, contenthash: edges.rights.record.contenthash }
     if (same === undefined) await requireNothingPublic(site, rule)
-    if (same === undefined) await confirmClosedIngresses(request, name, rule)
+    if (same === undefined) for (const steps of featureSteps) await steps.beforeNewRule?.(request, name, rule)
     if (rule.action === 'auth' && !request.skipTrial) {
       const page = pageOfRule(rule, host)
       const answers = await edges.testSignIn({ url: rule.url, ...page })

@@ -6,12 +6,12 @@ import { isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
+import { applicationFile } from '../../edge/sites/applications.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { parseNamedPaths, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
-import { applicationFile } from '../../features/containers/service/application.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 
 export interface VersionTraits {

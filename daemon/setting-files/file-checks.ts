@@ -7,8 +7,10 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { errorCodeOf, unlessMissing, unreadable } from '../../base/io/file.ts'
 import { readSecretFile } from '../../base/io/passphrase.ts'
+import { mergeTables } from '../../base/merge-tables.ts'
 import type { SettingName, Settings, settingDefinitions } from '../../config/all-settings.ts'
 import { DenyList } from '../../content/deny/deny-list.ts'
+import * as features from '../../features/file-checks.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { checkWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import {
@@ -83,18 +85,7 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
   },
   'redis.engine': { check: reading(requireProgram), filesIn: ifPath },
   'redis.serversFile': { check: async file => (await readServersFile(file)).problems, isRequired: always },
-  'hosting.kubeconfig': {
-    async check(file) {
-      const { ClusterApi } = await import('../../features/containers/service/io/cluster-api.ts')
-      new ClusterApi(file).close()
-      return []
-    },
-  },
-  'hosting.registryAuth': {
-    check: reading(async file =>
-      (await import('../../features/containers/service/io/push-image.ts')).checkAuthFile(file),
-    ),
-  },
+  ...mergeTables(features),
   'content.denyLists': {
     async check(file) {
       const list = new DenyList()

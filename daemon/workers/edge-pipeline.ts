@@ -7,9 +7,10 @@ import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
-import { openWorkerApplications } from '../../features/containers/service/io/worker-applications.ts'
+import * as features from '../../features/workers.ts'
 import { protectedRootOf } from '../../services/functions/guarded-files.ts'
 import { openWorkerFunctions } from '../../services/functions/io/worker-functions.ts'
+import type { OpenApplication } from '../../services/host.ts'
 import { openWorkerLog } from '../../services/request-log/io/worker-log.ts'
 import { openThreadCountries } from '../../services/usage/io/country-database.ts'
 import { httpsRedirectOf } from '../http/https-redirect.ts'
@@ -26,6 +27,12 @@ import { openWorkerContent } from './worker-content.ts'
 import type { WorkerContext } from './worker-context.ts'
 import { edgeSetup } from './worker-setup.ts'
 
+interface WorkerParts {
+  openWorkerApplications?(context: WorkerContext): Promise<OpenApplication>
+}
+
+const parts: WorkerParts = features
+
 export async function openEdgePipeline(context: WorkerContext, askMain: Handler): Promise<Pipeline> {
   const { link, settings, meter } = context
   const suffix = settings['edge.suffix']
@@ -34,7 +41,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     HostTable.open(link),
     openThreadCountries(link),
     openWorkerContent(context),
-    hasApplications ? openWorkerApplications(context) : undefined,
+    hasApplications ? parts.openWorkerApplications?.(context) : undefined,
   ])
   const shieldOf: OtherEdges['shieldOf'] = async (...question) => origins.otherEdges?.shieldOf(...question)
   const [decisions, functions] = await Promise.all([

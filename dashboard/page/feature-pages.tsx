@@ -1,35 +1,7 @@
-// What the features add to the page. The `pages.tsx` of a feature exports these members.
+// Collects what the features add to the page.
 
-import type { FunctionComponent } from 'preact'
 import * as features from '../../features/pages.tsx'
-import type { IconName } from './controls/icon.tsx'
-import type { SiteAction } from './controls/site-rights.tsx'
-import type { SiteProps } from './sites/site-state.tsx'
-
-export interface FeaturePages {
-  /** Entries of the main menu, by their route. */
-  readonly pages?: Readonly<Record<string, MainPage>>
-  /** Tabs with a lower position come first. */
-  readonly siteParts?: readonly (SitePart & { readonly position: number })[]
-}
-
-interface MainPage {
-  readonly title: string
-  readonly network: 'private' | 'open'
-  readonly Page: FunctionComponent
-}
-
-/** A tab of a site's page. */
-export interface SitePart {
-  /** The route, and the icon. */
-  readonly name: IconName
-  readonly title: string
-  readonly Part: FunctionComponent<SiteProps>
-  /** Permission needed to see the part, unless it shows public data. */
-  readonly needs?: SiteAction
-  /** What "More" says about a part that has a tab only if the site uses it. */
-  readonly offer?: string
-}
+import type { FeaturePages } from './page-parts.tsx'
 
 const all = Object.values<FeaturePages>(features)
 export const featurePages = new Map(all.flatMap(({ pages = {} }) => Object.entries(pages)))

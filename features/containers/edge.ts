@@ -7,6 +7,8 @@ import { resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
+import { combineServices } from '../../services/combine-services.ts'
+import type { EdgeParts } from '../../services/feature.ts'
 import type { HealthChecks } from '../../services/health/health-checks.ts'
 import type { Host, OpenApplication, Service } from '../../services/host.ts'
 import { siteFiles } from '../../services/site-files.ts'
@@ -15,7 +17,7 @@ import { createAppRoutes, type RouteSources } from './service/app-routes.ts'
 import { checkApplications } from './service/application-health.ts'
 import { createApplications } from './service/applications.ts'
 import { applicationRoute, appRoutes } from './service/applications-api.ts'
-import { createCallerCheck, type DecryptRuleFile } from './service/callers.ts'
+import { createCallerCheck } from './service/callers.ts'
 import { commandRoute } from './service/command-route.ts'
 import type { Engine } from './service/engine.ts'
 import { engineOf } from './service/engine-choice.ts'
@@ -40,12 +42,17 @@ const noHosting = 'this machine runs no applications'
 const engineRetryMs = 60_000
 const obstacleCheckMs = 1000
 
+export function open(host: Host, { opened, checks }: EdgeParts): Promise<Service> {
+  const { acceptClient = socket => void socket.destroy(), decryptRuleFile } = combineServices(opened)
+  return openHosting(host, acceptClient, checks, decryptRuleFile)
+}
+
 /** `acceptCacheClient` serves a Redis client of an application. */
 export async function openHosting(
   host: Host,
   acceptCacheClient: Links['acceptCacheClient'],
   checks?: HealthChecks,
-  decrypt?: DecryptRuleFile,
+  decrypt?: Service['decryptRuleFile'],
 ): Promise<Service> {
   const { settings, log, sites, peers } = host
   // Podman and the other tools run in other working folders.

@@ -35,7 +35,7 @@ function size(text: string): number {
 
 const changing = (command: Command): Command => storing(command, 180)
 
-export function addHosting(program: Command): void {
+export function applications(program: Command): void {
   example(withJson(onNetwork(program.command('machines'))), 'inxt machines --cpu 2 --memory 4g --price-max 5')
     .description('list machines that run applications for others, nearest first, and mark those that fit')
     .option('--cpu <count>', 'CPUs that must be free', amount, 0)
@@ -160,4 +160,11 @@ export function addHosting(program: Command): void {
     .action(async (name, options) =>
       (await import('../../cli/commands/names/name.ts')).unpublishSite(name, options),
     )
+}
+
+export function edge(parent: Command): void {
+  example(parent.command('runtime'), 'sudo inxt edge runtime --end-all')
+    .description('manage containers and volumes for the edge, as the service inxt-hosting does')
+    .option('--end-all', 'stop the containers of a stopped edge, and exit', false)
+    .action(async options => (await import('./commands/server/runtime.ts')).edgeRuntime(options))
 }

@@ -2,7 +2,7 @@
 
 import { gib, mib, onOff, path, type SettingDefinition } from '../../config/setting-definition.ts'
 
-export const hostingSettings = {
+export const settings = {
   'hosting.run': {
     ...onOff,
     default: 'off',

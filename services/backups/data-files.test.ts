@@ -44,7 +44,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/\/container-(files|layers|pod)\.ts$/, 'hosting/pods/app'],
     [/\/sealed-files\.ts$/, 'hosting/images-a'],
     [/\/(run-application|container-self-test)\.ts$/, 'hosting/sockets/app'],
-    [/^services\/hosting\//, 'hosting'],
+    [/^features\/containers\/|\/hosting-places\.ts$/, 'hosting'],
   ] as const
   const naming =
     /(?:(?:join|resolve)\((?:[\w#.]*\.#?)?folder, |openStateFile(?:<\w+>)?\(\s*)'([^']+)'|'([\w-]+\.sqlite)'/g

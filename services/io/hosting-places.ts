@@ -41,3 +41,12 @@ export async function deleteImages(folder: string): Promise<void> {
     for (const name of (await readdir(parent).catch(unlessMissing)) ?? [])
       if (!kept.includes(name)) await rm(join(parent, name), { recursive: true, force: true })
 }
+
+export const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
+
+export async function tenuresIn(data: string): Promise<string[]> {
+  const names: string[] = []
+  for (const folder of [volumesIn(data), join(await runtimeFolderOf(join(data, 'hosting')), 'volumes')])
+    names.push(...((await readdir(folder).catch(unlessMissing)) ?? []))
+  return [...new Set(names)].filter(name => !name.startsWith('.'))
+}

@@ -4,7 +4,7 @@
 import { seededRandom } from '../../base/random.ts'
 import { Autoscaling } from '../../features/containers/service/autoscaling.ts'
 import { isChosen } from '../../features/containers/service/placement.ts'
-import { hostingSettings } from '../../features/containers/settings.ts'
+import { settings as hostingSettings } from '../../features/containers/settings.ts'
 
 export interface GrowthOptions {
   readonly seed: number

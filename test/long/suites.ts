@@ -18,7 +18,7 @@ export interface Suite {
   readonly needsArguments?: true
 }
 
-const hosting = ['features/containers/service', 'features/containers/client']
+const hosting = ['features/containers']
 /** The parts of an edge that run even if its sites have only files. */
 const everyEdge = [
   'daemon',

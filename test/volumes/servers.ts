@@ -19,7 +19,7 @@ export interface Servers extends TestbedNetwork {
   restartRuntime(edge: NetworkEdge): Promise<void>
 }
 
-const program = join(projectRoot, 'services', 'hosting', 'privileged', 'main.ts')
+const program = join(projectRoot, 'features/containers/service/privileged/main.ts')
 /** An edge without root looks for its runtime in one place, so each one gets a /run of its own. */
 const withoutRoot = `set -e
 exec 9< "$0"

@@ -7,8 +7,7 @@ import { Fault } from '../../../base/fault.ts'
 import { isSystemError, unwritten } from '../../../base/io/file.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { listVolumes, savedVolumes } from '../../../features/containers/commands/saved-volumes.ts'
-import { requireVolumeTools } from '../../../features/containers/service/privileged/volume-backup.ts'
+import * as features from '../../../features/saved-items.ts'
 import { standardStream } from '../../../services/backups/io/archive.ts'
 import { savedBuckets } from '../../backups/saved-buckets.ts'
 import { copiedSites, copiedZones } from '../../backups/saved-copies.ts'
@@ -25,16 +24,25 @@ import {
 import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 
-const readers = {
-  site: async (backup: UnpackedBackup) => [...(await savedSites(backup)), ...(await copiedSites(backup))],
-  database: savedDatabases,
-  bucket: savedBuckets,
-  zone: async (backup: UnpackedBackup) => [...(await savedZones(backup)), ...(await copiedZones(backup))],
-  volume: savedVolumes,
+interface Reader {
+  /** May return the items of other sites too. */
+  read(backup: UnpackedBackup, site: string): Promise<SavedItem[]>
+  /** Replaces `read` in a list of the contents. */
+  list?(backup: UnpackedBackup): Promise<{ name: string }[]>
+  /** By default, the files of sites are unpacked, and no volumes. */
+  unpack?(file: string, site: string, stack: AsyncDisposableStack): Promise<UnpackedBackup>
+}
+
+const readers: Readonly<Record<string, Reader>> = {
+  site: { read: async backup => [...(await savedSites(backup)), ...(await copiedSites(backup))] },
+  database: { read: savedDatabases, unpack: (file, _, stack) => unpackBackup(file, false, stack) },
+  bucket: { read: savedBuckets },
+  zone: { read: async backup => [...(await savedZones(backup)), ...(await copiedZones(backup))] },
+  ...features,
 }
 
 interface Wanted {
-  readonly kind: keyof typeof readers
+  readonly kind: string
   readonly name: string
   readonly output: string
 }
@@ -47,8 +55,8 @@ export async function edgeContents(file: string, options: { json: boolean }): Pr
   await using stack = new AsyncDisposableStack()
   const backup = await unpackBackup(file, false, stack)
   const items: { kind: string; name: string }[] = []
-  for (const [kind, read] of Object.entries({ ...readers, volume: listVolumes }))
-    for (const name of (await read(backup)).map(item => item.name).sort()) items.push({ kind, name })
+  for (const [kind, { read, list = read }] of Object.entries(readers))
+    for (const name of (await list(backup, '')).map(item => item.name).sort()) items.push({ kind, name })
   const { createdAt, without, lost } = backup.manifest
   const { suffix } = backup.addresses
   if (lost.length > 0) markFailed()
@@ -78,15 +86,11 @@ export async function edgeExtract(
   // The name of a reverse zone may have a slash of its own (RFC 2317).
   const subjectOf = (text: string): string => text.split(kind === 'zone' ? /\/(?=0x[0-9a-f]{40}$)/ : '/')[0]!
   const site = subjectOf(name)
-  const isVolume = kind === 'volume'
-  if (isVolume) await requireVolumeTools()
-  const backup = await unpackBackup(
-    file,
-    kind !== 'database' && !isVolume,
-    stack,
-    isVolume ? site : undefined,
-  )
-  const related = (await readers[kind](backup, site)).filter(item => subjectOf(item.name) === site)
+  const reader = readers[kind]
+  if (reader === undefined)
+    throw new Fault('input/invalid', `this program was built without the feature for a ${kind}`)
+  const backup = await (reader.unpack?.(file, site, stack) ?? unpackBackup(file, true, stack))
+  const related = (await reader.read(backup, site)).filter(item => subjectOf(item.name) === site)
   // The name of a site is enough for its only database, bucket or volume.
   const item = name === site && related.length === 1 ? related[0] : related.find(one => one.name === name)
   if (item === undefined) {

@@ -13,8 +13,6 @@ import { readNetwork } from '../../../client/network/network-profile.ts'
 import { service } from '../../../client/server/usual-paths.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { installHostingPackages } from '../../../features/containers/commands/server/hosting-service.ts'
-import { requireVolumeTools } from '../../../features/containers/service/privileged/volume-backup.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { isStream, readArchive } from '../../../services/backups/io/archive.ts'
 import { readSchedule, writeSchedule } from '../../../services/backups/io/schedule.ts'
@@ -34,6 +32,7 @@ import { printWarning } from '../../terminal.ts'
 import { type DerivedSettings, deriveSettings, memberIn } from '../edge/derive-settings.ts'
 import { installSandbox } from '../edge/install-engine.ts'
 import { writeServerFiles } from '../edge/server-files.ts'
+import { eachPart } from '../edge/server-parts.ts'
 import { readSettingsFile, usualConfig, writeSettings } from '../edge/settings-file.ts'
 import type { ServicePaths } from '../edge/systemd-service.ts'
 import { publicCommand, scheduleCommand } from './backup-timer.ts'
@@ -143,10 +142,7 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
         return installedFormat()
       })
       await confirmMissingEngine(missingEngine)
-      if (volumes.length > 0) {
-        if (isServiceFolder(data)) await installHostingPackages()
-        await requireVolumeTools()
-      }
+      if (volumes.length > 0) await eachPart(part => part.prepareVolumes?.(isServiceFolder(data)))
       return { ...original, address }
     },
     async readdress(unpacked, text, settings) {

@@ -12,12 +12,6 @@ import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
-import {
-  installHostingPackages,
-  installHostingService,
-  settleRestored,
-  usesPodman,
-} from '../../../features/containers/commands/server/hosting-service.ts'
 import { recordDestination } from '../../../services/backups/io/destinations.ts'
 import { refusedCopy } from '../../../services/backups/io/restored-copy.ts'
 import { readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
@@ -35,8 +29,15 @@ import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { installSandbox } from '../edge/install-engine.ts'
 import { disableUnits } from '../edge/remove-service.ts'
 import { rememberNetwork } from '../edge/server-files.ts'
+import { eachPart } from '../edge/server-parts.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
-import { prepareService, type ServicePaths, startService } from '../edge/systemd-service.ts'
+import {
+  giveToService,
+  prepareService,
+  rootDropIns,
+  type ServicePaths,
+  startService,
+} from '../edge/systemd-service.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { installBackupTimer } from './backup-timer.ts'
 import { downloadBackup } from './download-backup.ts'
@@ -200,11 +201,8 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
     await prepareService(restored)
     const { settings } = await readSettingsFile(config)
     await installSandbox(settings)
-    if (usesPodman(settings)) {
-      await installHostingPackages().catch(({ message }: Fault) => printWarning(message))
-      await installHostingService(restored, false)
-    }
-    await settleRestored(restored)
+    await eachPart(part => part.afterRestore?.(restored, settings))
+    if ((await rootDropIns()).length === 0) giveToService(restored)
     const network = await readNetwork(data).catch(withoutFault)
     if (network?.addresses !== undefined)
       await rememberNetwork({ ...network, addresses: network.addresses }, true)

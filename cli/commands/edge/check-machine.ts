@@ -6,7 +6,6 @@
 
 import { mkdir } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'
-import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
@@ -38,7 +37,6 @@ import { contentSettings } from '../../../config/content-settings.ts'
 import { listenAddresses, ownEndpoint } from '../../../config/listen-addresses.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
 import { findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
-import { checkHosting } from '../../../features/containers/commands/server/check-hosting.ts'
 import { clockErrorText } from '../../../overlay/health/clock-vote.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
@@ -57,6 +55,7 @@ import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
 import { balanceText, missingText, readEdgeFunds } from './edge-funds.ts'
 import { isLocalAddress, movedHint, ownAddresses } from './own-addresses.ts'
+import { eachPart } from './server-parts.ts'
 
 export interface CheckedEdge {
   readonly settings: Settings
@@ -103,7 +102,7 @@ export class MachineCheck {
       checkAddOns(status),
       ...(await checkCongestion(status)),
       ...(await checkSandbox(settings, status)),
-      await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
+      ...(await eachPart(part => part.checks?.(settings, this.#edge.folder, status))).flat(),
     ]
     // The funds check already explains why DNS omits an edge that has left.
     const hasLeft = this.#isUnbonding || isWithdrawn(this.#edge.folder)

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
-import { measureMachine } from '../../../base/io/measure-machine.ts'
 import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
@@ -16,7 +15,6 @@ import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { sharingSettings } from '../../../config/sharing-settings.ts'
-import { usualOffer } from '../../../features/containers/commands/server/hosting-offer.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
   distinctPeers,
@@ -27,9 +25,9 @@ import {
 import { accepts } from '../../../registry-contract/built-in/edge-views.ts'
 import { askEdge } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
-import { serviceFolder } from '../../../services/io/hosting-places.ts'
 import { addressSettings, chooseAddresses, type LastChoice, lastChoice } from './choose-addresses.ts'
 import { inspectMachine } from './own-addresses.ts'
+import { eachPart } from './server-parts.ts'
 
 export interface SettingOptions {
   address?: string | undefined
@@ -111,9 +109,10 @@ export async function deriveSettings(
   )
   const machine = await inspectMachine(others)
   const { values, last, warnings } = await chooseAddresses({ given, written, last: member?.last }, machine)
-  const offer = options.hosting
-    ? usualOffer(await measureMachine(options.foreground ? data : serviceFolder))
-    : {}
+  const offer: Partial<Settings> = Object.assign(
+    {},
+    ...(await eachPart(part => part.defaults?.(options, data))),
+  )
   const defaults = Object.entries({
     ...usualSettings(data, given, network),
     ...network.ofOpenNetwork,

@@ -78,9 +78,8 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     const { leaveNetwork } = await import('../network/remove.ts')
     await leaveNetwork({ settings, chain, wallet }, options)
     // Containers would outlive the edge.
-    return await (
-      await import('../../../features/containers/commands/server/hosting-service.ts')
-    ).removeHostingService(resolve(data))
+    const { eachPart } = await import('./server-parts.ts')
+    return void (await eachPart(part => part.remove?.(resolve(data))))
   }
   // A restored backup may withdraw the stake of a lost server, but not that of a running one.
   const original = await readOriginal(data)

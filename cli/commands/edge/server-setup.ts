@@ -18,19 +18,6 @@ import { service, withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { listenAddresses, ownEndpoint } from '../../../config/listen-addresses.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
-import { requireRecentPodman } from '../../../features/containers/commands/server/check-hosting.ts'
-import {
-  awaitOffer,
-  type Offer,
-  refusalOf,
-} from '../../../features/containers/commands/server/hosting-offer.ts'
-import {
-  installHostingPackages,
-  installHostingService,
-  removeHostingService,
-  usesPodman,
-} from '../../../features/containers/commands/server/hosting-service.ts'
-import { tryRuntime } from '../../../features/containers/service/privileged/open-runtime.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
@@ -54,6 +41,8 @@ import {
 import { withExternalAccount } from './external-account.ts'
 import { installSandbox } from './install-engine.ts'
 import { keyFileIn, profileIn, rememberNetwork, writeServerFiles } from './server-files.ts'
+import type { ReportedOffer, Setup } from './server-part.ts'
+import { eachPart } from './server-parts.ts'
 import { readSettingsFile, type SettingsFile } from './settings-file.ts'
 import { type Additions, awaitServing, reportSetup, warnOfOrigins } from './setup-report.ts'
 import { prepareService, requireSystemd, type ServicePaths, startService } from './systemd-service.ts'
@@ -198,7 +187,7 @@ export class ServerSetup {
       if (state !== 'ok') printWarning(`${what}. ${hint}`)
     if (this.joined === undefined) await this.#checkPorts(settings, others)
     else await this.#checkAddedAddresses(settings)
-    this.#hasInstalled = await this.#installForHosting(settings)
+    this.#hasInstalled = (await eachPart(part => part.install?.(this.#setupWith(settings)))).includes(true)
     if (this.#isService) await prepareService(this.#paths)
     if (this.#isService && (await installSandbox(settings))) this.#hasInstalled = true
     if (this.#isService && settings['functions.run'] !== 'off')
@@ -220,8 +209,9 @@ export class ServerSetup {
     additions: Additions & OpenSteps = {},
   ): Promise<void> {
     const { settings } = prepared
-    const paths = this.#paths
-    const { foreground, start, json, hosting = false } = this.#options
+    const setup = this.#setupWith(settings)
+    const { paths, start, hosting } = setup
+    const { foreground, json } = this.#options
     const upgrade = foreground
       ? await beginUpgrade(this.data, createLog({ name: settings['edge.address'] }))
       : undefined
@@ -229,7 +219,7 @@ export class ServerSetup {
     const isUpdated = isWritten || isNew || this.#hasInstalled
     if (this.#isService) await rememberNetwork(profileIn(this.data, settings, addresses), isUpdated)
     const hasNewFiles = (await additions.beforeStart?.()) || isUpdated
-    const report = (isChanged: boolean, offer?: Offer): Promise<void> =>
+    const report = (isChanged: boolean, offer?: ReportedOffer): Promise<void> =>
       reportSetup(
         { ...prepared, paths, addresses, isChanged, isRunning: start, offer, upgradedFrom: upgrade?.from },
         additions,
@@ -245,13 +235,9 @@ export class ServerSetup {
       // A container runs the set-up at each start.
       if (addresses.builtIn && (isNew || !foreground)) await warnOfOrigins(settings)
       if (!hosting) return report(isChanged)
-      const offered = this.terminal.step('this machine accepts applications', async () => {
-        const offer = await awaitOffer(settings)
-        if (usesPodman(settings)) await tryRuntime(resolve(this.data, 'hosting'))
-        return offer
-      })
+      const offered = eachPart(part => part.confirmOffer?.(setup))
       // The invitations of a new network are printed only once.
-      const offer = await offered.catch(withoutFault)
+      const offer = (await offered.catch(withoutFault))?.[0]
       if (offer !== undefined || isNew) await report(isChanged, offer)
       await offered
     }
@@ -263,32 +249,25 @@ export class ServerSetup {
       const { edge } = await import('./edge.ts')
       return edge({ ...paths, preset: 'internet', set: [] }, { upgrade, onReady: ready.resolve })
     }
-    const hasNewRuntime = usesPodman(settings) && (await installHostingService(paths, hosting))
-    // The edge would try its engine again only after a minute.
-    const hasRefused = hosting && (await refusalOf(settings).catch(withoutFault)) !== undefined
-    const isOutdated = hasNewFiles || hasNewRuntime || hasRefused || !(await runsWith(settings))
+    const hasNewParts = (await eachPart(part => part.beforeStart?.(setup))).includes(true)
+    const isOutdated = hasNewFiles || hasNewParts || !(await runsWith(settings))
     const isStarted = await this.terminal.step('the service inxt-edge is running', () =>
       startService(paths, isOutdated),
     )
     await serveAndReport(hasNewFiles || isStarted)
-    if (!usesPodman(settings)) await removeHostingService(paths.data)
+    await eachPart(part => part.afterStart?.(setup))
   }
 
-  /** Without --hosting, a missing package must not keep the edge from starting. */
-  async #installForHosting(settings: Settings): Promise<boolean> {
-    const { hosting, start } = this.#options
-    if (!usesPodman(settings) || !start) return false
-    if (hosting)
-      return this.terminal.step('Podman and btrfs are installed', async () => {
-        const hasInstalled = await installHostingPackages()
-        await requireRecentPodman()
-        return hasInstalled
-      })
-    if (!this.#isService) return false
-    return installHostingPackages().catch(({ message }: Fault) => {
-      printWarning(message)
-      return false
-    })
+  #setupWith(settings: Settings): Setup {
+    const { hosting = false, start } = this.#options
+    return {
+      paths: this.#paths,
+      settings,
+      terminal: this.terminal,
+      hosting,
+      start,
+      isService: this.#isService,
+    }
   }
 
   get #isService(): boolean {

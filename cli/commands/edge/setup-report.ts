@@ -1,7 +1,6 @@
 // The end of a set-up: it waits until the edge serves, and says what has changed and what the operator must change.
 
 import { type EdgeStatus, edgeApi, isFailing } from '../../../base/api/edge.ts'
-import { sizeText } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { poll } from '../../../base/io/poll.ts'
@@ -9,7 +8,6 @@ import { parseIpv6 } from '../../../base/ip-address.ts'
 import type { Steps } from '../../../client/operations/progress.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { type Offer, volumesHint } from '../../../features/containers/commands/server/hosting-offer.ts'
 import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { offerWalletFile } from '../../../registry-contract/built-in/io/offer-keys.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
@@ -20,6 +18,7 @@ import { awaitZones } from './await-zones.ts'
 import { warnOfSandbox } from './check-sandbox.ts'
 import type { DerivedSettings } from './derive-settings.ts'
 import { keyFileIn } from './server-files.ts'
+import type { ReportedOffer } from './server-part.ts'
 import { logHint, type ServicePaths } from './systemd-service.ts'
 
 /** What a command adds to the report of the setup. */
@@ -36,7 +35,7 @@ interface Outcome extends DerivedSettings {
   /** The release that has served from the folder until this start. */
   readonly upgradedFrom: string | undefined
   /** With --hosting, the machine as publishers see it. */
-  readonly offer: Offer | undefined
+  readonly offer: ReportedOffer | undefined
 }
 
 /** Other edges notice a new one within seconds, and check its ports within a minute. */
@@ -117,12 +116,12 @@ export async function reportSetup(
   await offerWalletFile(addresses, keyFileIn(paths.data))
   // The parent zone of an open network is not its operators' to change.
   const records = isRunning && addresses.builtIn ? await recordChangesAt(settings, addresses) : undefined
-  if (offer?.diskBytes === 0) printWarning(`this machine refuses applications with volumes. ${volumesHint}`)
+  if (offer?.warning) printWarning(offer.warning)
   if (json) {
     const statusUrl = `http://${own.address}:${own.httpPort}${edgeApi.status.path}`
     const address = settings['edge.address']
     const ipv6 = settings['edge.ipv6']
-    const fields = { suffix, address, ipv6, statusUrl, ...paths, changes, offer, upgradedFrom }
+    const fields = { suffix, address, ipv6, statusUrl, ...paths, changes, offer: offer?.json, upgradedFrom }
     return printJson({
       ...fields,
       isChanged: isChanged || upgradedFrom !== undefined,
@@ -142,18 +141,11 @@ export async function reportSetup(
     line(
       `\n  The firewall must open the same ports for ${settings['edge.ipv6']}. --ipv6 none turns IPv6 off.`,
     )
-  if (offer !== undefined) line(`\n  ${offerText(settings)}`)
+  if (offer !== undefined) line(`\n  ${offer.text}`)
   if (records !== undefined) printRecordChanges(terminal, suffix, records)
   else if (!isRunning) line(`\n  Start the edge: inxt edge --data ${paths.data} --config ${paths.config}`)
   additions.print?.(terminal)
   line()
-}
-
-function offerText(settings: Settings): string {
-  const memory = sizeText(settings['hosting.memoryBytesMax'])
-  const volumes = sizeText(settings['hosting.volumeBytesMax'])
-  const all = `${settings['hosting.processors']} CPU and ${memory} of memory`
-  return `Applications may use ${all} together, and each ${volumes} for its volumes.`
 }
 
 async function recordChangesAt(settings: Settings, addresses: Addresses) {

@@ -2,8 +2,8 @@
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, lstatSync, realpathSync } from 'node:fs'
-import { chmod, stat } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { chmod, readdir, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../../base/fault.ts'
 import { requireGlibc } from '../../../base/io/c-library.ts'
@@ -159,4 +159,15 @@ export async function startService(paths: ServicePaths, hasNewSettings: boolean)
   if (!isNewUnit && !hasNewSettings && succeeds('systemctl', 'is-active', unit)) return false
   run('systemctl', 'restart', unit)
   return true
+}
+
+/** Returns the operator's drop-ins that run the edge as root. */
+export async function rootDropIns(): Promise<string[]> {
+  const found: string[] = []
+  for (const name of await readdir(service.dropIns).catch(() => [])) {
+    const path = join(service.dropIns, name)
+    if (name.endsWith('.conf') && /^\s*User\s*=\s*(root|0)?\s*$/m.test(await readTextFile(path)))
+      found.push(path)
+  }
+  return found
 }

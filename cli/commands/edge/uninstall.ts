@@ -18,8 +18,6 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { originAddress } from '../../../config/web-server.ts'
-import { removeHostingService } from '../../../features/containers/commands/server/hosting-service.ts'
-import { tenuresIn } from '../../../features/containers/service/io/volume-parts.ts'
 import { readAccess } from '../../../registry-contract/built-in/public-methods.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
@@ -27,7 +25,7 @@ import { readAddresses } from '../../../registry-contract/io/deployment/read-con
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isEdgeFile } from '../../../services/backups/data-files.ts'
 import { readOriginal } from '../../../services/chain/restore-mark.ts'
-import { ownerFile, runtimeFolderOf, serviceFolder } from '../../../services/io/hosting-places.ts'
+import { ownerFile, runtimeFolderOf, serviceFolder, tenuresIn } from '../../../services/io/hosting-places.ts'
 import { askYesOrNo, requireConsent } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { printerFor } from '../../request-for.ts'
@@ -39,6 +37,7 @@ import { removeOwnEdge } from '../network/remove.ts'
 import { requireNotSequencer } from './leave.ts'
 import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
 import { keyFileIn } from './server-files.ts'
+import { eachPart } from './server-parts.ts'
 import { readSettingsFile } from './settings-file.ts'
 
 interface UninstallOptions {
@@ -92,7 +91,7 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const units = await terminal.step('the edge has stopped', async () => {
     const paths = isService ? await removeUnits() : []
     await stopProcess(data)
-    await removeHostingService(data)
+    await eachPart(part => part.remove?.(data))
     return paths
   })
   const kept = await terminal.step('its files are deleted', async () => {

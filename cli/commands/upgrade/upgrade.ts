@@ -14,14 +14,9 @@ import { poll } from '../../../base/io/poll.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { hostingApi } from '../../../features/containers/api.ts'
-import {
-  awaitApplications,
-  runningApplications,
-  unhealthyApplications,
-} from '../../../features/containers/commands/server/compare-applications.ts'
 import { formatOfFolder } from '../../../services/io/folder-format.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
+import { eachPart } from '../edge/server-parts.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
 import { servicePaths } from '../resolver/installed-paths.ts'
@@ -146,7 +141,6 @@ async function upgradeService(
   const own = ownEndpoint(settings)
   offerEdgeSecret(service.data, settings)
   const readStatus = () => callEdge(own, healthRoute).catch(withoutFault)
-  const readApplication = (name: string) => callEdge(own, hostingApi.application, { params: { name } })
   const state = await propertyOf(edgeUnit, 'ActiveState')
   // A busy edge may miss a request, and without its status any new release that starts would count as healthy.
   const before = await poll({ withinMs: state === 'active' ? 60_000 : 0, pauseMs: 1000 }, readStatus)
@@ -158,9 +152,7 @@ async function upgradeService(
   if (isSelected && isStopped) return { service: 'stopped' }
   const running = await executableOf(await propertyOf(edgeUnit, 'MainPID'))
   if (isSelected && before && running.startsWith(`${release.folder}/`)) {
-    // A lasting failure would let the owner of an application break every run of apt.
-    for (const name of await unhealthyApplications(service.data, readApplication))
-      printWarning(`the application ${name} is not healthy. Run \`inxt app status ${name}\``)
+    await eachPart(part => part.whenUpToDate?.(settings, service.data))
     return { service: 'unchanged' }
   }
 
@@ -182,12 +174,12 @@ async function upgradeService(
       ({ message }: Error) => void printWarning(`no backup was written: ${message}`),
     )
 
-  const applications = before ? await runningApplications(service.data, readApplication) : []
+  const checks = before ? (await eachPart(part => part.beforeUpgrade?.(settings, service.data))).flat() : []
   const pages =
     before && !options.skipTrial
       ? await step('pages are fetched for the smoke test', async () =>
           EdgePages.load(await visitsToEdge(own, service.data, settings), {
-            hasApplications: applications.length > 0,
+            hasApplications: checks.length > 0,
             onWarning: printWarning,
           }),
         )
@@ -232,16 +224,8 @@ async function upgradeService(
         release.dataFormat > format && (hasStarted || (await formatOfFolder(service.data)) > format),
     })
   })
-  // A failed application causes no rollback, because the pages have passed the smoke test.
-  if (applications.length > 0)
-    await step('the applications run as before', async () => {
-      const failed = await awaitApplications(applications, readApplication)
-      if (failed.length === 0) return
-      throw new Fault('app/failed', `these applications no longer run as before: ${failed.join(', ')}`, {
-        meaning: `inxt ${release.version} stays installed, and the edge is healthy.`,
-        hint: 'Run `inxt app status NAME` before you upgrade another server, or see "Go back" in docs/installation.md.',
-      })
-    })
+  // A failed check causes no rollback, because the pages have passed the smoke test.
+  for (const { title, run } of checks) await step(title, () => run(release.version))
   if (isStopped) return { service: 'stopped', backup }
   const isSaved = hasSavedSince(note, await readNote(service.data))
   if (!isSaved && !isSelected && !options.skipBackup && note && !hasServed(note, release.version))

@@ -8,12 +8,13 @@ import { OnChange } from '../controls/on-change.tsx'
 import { SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Message, Problem } from '../controls/states.tsx'
 import { Services } from '../discovery/services.tsx'
-import { featureParts, type SitePart } from '../feature-pages.tsx'
+import { featureParts } from '../feature-pages.tsx'
 import { sentenceText } from '../format-text.ts'
 import { Objects } from '../functions/objects.tsx'
 import { Secrets } from '../functions/secrets.tsx'
 import { Databases } from '../key-value/databases.tsx'
 import { Values } from '../key-value/values.tsx'
+import type { SitePart } from '../page-parts.tsx'
 import { Origin } from '../proxy/origin.tsx'
 import { NewVersion } from '../publish/publish.tsx'
 import { Versions } from '../publish/versions.tsx'
@@ -84,19 +85,21 @@ const allParts: readonly SitePart[] = [
     needs: 'values',
     offer: 'Upload and download the files in buckets.',
   },
+  ...featureParts,
   {
     name: 'services',
     title: 'Apps and services',
     Part: Services,
     offer: 'See the containers and services that run under this name.',
   },
-  ...featureParts,
   { name: 'more', title: 'More', Part: More },
   { name: 'publish', title: 'Publish', Part: NewVersion, needs: 'publish' },
 ]
 
 const partsOf = ({ actions }: ListedSite): SitePart[] =>
-  allParts.filter(({ needs }) => needs === undefined || actions.includes(needs))
+  allParts
+    .filter(part => part === allParts.find(({ name }) => name === part.name))
+    .filter(({ needs }) => needs === undefined || actions.includes(needs))
 
 export function Sites({ route }: { readonly route: readonly string[] }) {
   return (
@@ -164,7 +167,7 @@ function More({ site }: SiteProps): VNode {
   )
 }
 
-function SitePage({ part: { name: part, title, Part }, ...props }: SiteProps & { readonly part: SitePart }) {
+function SitePage({ part: { name: part, title }, ...props }: SiteProps & { readonly part: SitePart }) {
   const { site } = props
   const { used, isBusy } = useUsedParts(site, part)
   const tabs = partsOf(site).filter(({ name, offer }) => (offer ? used.includes(name) : name !== 'publish'))
@@ -198,7 +201,7 @@ function SitePage({ part: { name: part, title, Part }, ...props }: SiteProps & {
           <RefusedNotice site={site} />
           <FailureNotice site={site} />
           {part === 'overview' && <HealthNotice />}
-          <Part key={part} {...props} />
+          {allParts.map(({ name, Part }) => name === part && <Part key={Part} {...props} />)}
         </div>
       </div>
     </>

@@ -3,10 +3,12 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import type { OperationName, ResultOf } from '../../server/operations/all-operations.ts'
+import { featureParts } from '../feature-pages.tsx'
 import { type ActionError, hasBrowserWallet, useVisitor } from '../wallet/visitor.tsx'
 
 /** A part that cannot be read counts as used. So does one that was open, where the visitor may have added something. */
-export function useUsedParts({ name: site, cid, domains, actions }: ListedSite, open: string) {
+export function useUsedParts(listed: ListedSite, open: string) {
+  const { name: site, cid, domains, actions } = listed
   const { act } = useVisitor()
   const [used, setUsed] = useState<ReadonlySet<string>>(new Set())
   const [isBusy, setBusy] = useState(true)
@@ -29,7 +31,7 @@ export function useUsedParts({ name: site, cid, domains, actions }: ListedSite, 
     await find(['origin'], 'origin.read', ({ origins }) => origins.length > 0)
     // Listing a store would create it, and start its engine.
     await find(['values', 'databases', 'objects'], 'site.functions', ({ hasFunctions }) => hasFunctions)
-    await find(['services'], 'app.status', () => true)
+    for (const part of featureParts) await part.findUse?.(find, listed)
     if (actions.includes('manage')) await find(['services'], 'service.list', services => services.length > 0)
     if (!actions.includes('secretNames')) return
     await find(['secrets'], 'deployKey.list', keys => keys.length > 0)

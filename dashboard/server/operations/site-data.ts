@@ -14,9 +14,6 @@ import {
 import { SiteValues } from '../../../client/key-value/site-values.ts'
 import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { requireYes } from '../../../client/operations/signed-request.ts'
-import { controlApplication } from '../../../features/containers/client/order-services.ts'
-import { readApplication } from '../../../features/containers/client/read-application.ts'
-import { scaleApplication } from '../../../features/containers/client/scale-application.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { valueDigest } from '../../../services/key-value/site-keys.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
@@ -97,18 +94,6 @@ export const siteDataOperations = {
   'value.delete': operation({
     input: { site, key: word },
     run: (input, { request }) => deleteValue({ ...input, ...request }),
-  }),
-  'app.status': operation({
-    input: { site },
-    run: (input, { request }) => readApplication(request.network, input.site),
-  }),
-  'app.restart': operation({
-    input: { site },
-    run: (input, { request }) => controlApplication({ ...input, ...request, action: 'restart' }),
-  }),
-  'app.scale': operation({
-    input: { site, count: number, ifCount: v.optional(number) },
-    run: (input, { request }) => scaleApplication({ ...input, ...request }),
   }),
   'service.list': operation({
     input: { site },

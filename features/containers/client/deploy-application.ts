@@ -19,6 +19,7 @@ import { publishRuleFiles, writeFiles } from '../../../client/proxy/publish-rule
 import { openChainOf, type SessionOptions } from '../../../client/publish/publication-session.ts'
 import { publishFolder } from '../../../client/publish/publish.ts'
 import { planTrust } from '../../../client/trust/require-trust.ts'
+import { applicationFile } from '../../../edge/sites/applications.ts'
 import { proxyFileName } from '../../../edge/sites/proxy-file.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
@@ -26,7 +27,6 @@ import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-f
 import type { EngineName } from '../api.ts'
 import {
   type Application,
-  applicationFile,
   needsOf,
   parseApplication,
   resources,

@@ -11,8 +11,9 @@ import type { OpenWallet } from '../../../client/wallet/chain-access.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { readFile as readFileContent } from '../../../content/dag/read-file.ts'
 import { resolvePath } from '../../../content/dag/resolve-path.ts'
+import { applicationFile } from '../../../edge/sites/applications.ts'
 import { type ApplicationResponse, hostingApi } from '../api.ts'
-import { type Application, applicationFile, parseApplication } from '../service/application.ts'
+import { type Application, parseApplication } from '../service/application.ts'
 import { areVolumesApart } from '../service/engine-choice.ts'
 
 export type Published = Application & { readonly states: ApplicationResponse['machines'] }

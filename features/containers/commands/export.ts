@@ -17,7 +17,7 @@ import { readCopies } from '../service/io/read-copies.ts'
 import { ApplicationObjects } from '../service/kubernetes/application-objects.ts'
 import { type ClusterPlan, checkPlan } from '../service/kubernetes/cluster-plan.ts'
 import { idOf, namespacePrefix } from '../service/kubernetes/object-names.ts'
-import { hostingSettings } from '../settings.ts'
+import { settings as hostingSettings } from '../settings.ts'
 
 interface ExportOptions {
   registry: string

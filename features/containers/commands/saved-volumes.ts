@@ -4,15 +4,26 @@ import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { SavedItem, UnpackedBackup } from '../../../cli/backups/unpacked-backup.ts'
+import { unpackBackup } from '../../../cli/backups/unpacked-backup.ts'
+import { volumesIn } from '../../../services/io/hosting-places.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
+import { restoreVolumes } from '../backups.ts'
 import { archiveVolume, openUserNamespace } from '../service/io/volume-archive.ts'
-import { restoreVolumes, volumesIn } from '../service/io/volume-parts.ts'
 import { bytesIn } from '../service/privileged/container-layers.ts'
-import { mountReceived, volumeNamesIn } from '../service/privileged/volume-backup.ts'
+import { mountReceived, requireVolumeTools, volumeNamesIn } from '../service/privileged/volume-backup.ts'
 import { checked } from '../service/privileged/volume-files.ts'
 
+export async function unpack(
+  file: string,
+  site: string,
+  stack: AsyncDisposableStack,
+): Promise<UnpackedBackup> {
+  await requireVolumeTools()
+  return unpackBackup(file, false, stack, site)
+}
+
 /** Needs no root. An archive of release 0.6.0, which cannot be rewritten, names only the applications. */
-export async function listVolumes({ manifest, tenures }: UnpackedBackup): Promise<{ name: string }[]> {
+export async function list({ manifest, tenures }: UnpackedBackup): Promise<{ name: string }[]> {
   return manifest.volumes.flatMap(({ tenure, names }) => {
     const site = labelOfTenure(tenure)
     if (tenure !== tenures.keyOf(site)) return []
@@ -21,7 +32,7 @@ export async function listVolumes({ manifest, tenures }: UnpackedBackup): Promis
 }
 
 /** Mounts the volumes of a site, which must have been unpacked. */
-export async function savedVolumes(backup: UnpackedBackup, site: string): Promise<SavedItem[]> {
+export async function read(backup: UnpackedBackup, site: string): Promise<SavedItem[]> {
   const { manifest, tenures, scratch, stack, data } = backup
   const saved = manifest.volumes.find(({ tenure }) => tenure === tenures.keyOf(site))
   if (saved === undefined) return []

@@ -4,6 +4,7 @@
 // reaches a machine.
 
 import { Fault } from '../../../base/fault.ts'
+import { applicationFile } from '../../../edge/sites/applications.ts'
 
 export interface Application {
   /** See `versionOf`. Use `volumesOf` to learn whether there are volumes. */
@@ -82,7 +83,6 @@ export type Resource = (typeof resources)[number]
 export const waitsForCopy = ['always', 'unsafe-methods', 'never'] as const
 export type WaitForCopy = (typeof waitsForCopy)[number]
 
-export const applicationFile = '_app.json'
 export const applicationBytesMax = 64 * 1024
 export const countMax = 16
 /** Limit on standby machines, which replace failed ones. */

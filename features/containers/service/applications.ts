@@ -2,9 +2,10 @@
 
 import { LRUCache } from 'lru-cache'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { applicationFile } from '../../../edge/sites/applications.ts'
 import type { HostedSites } from '../../../services/host.ts'
 import type { SiteFiles } from '../../../services/site-files.ts'
-import { type Application, applicationBytesMax, applicationFile, parseApplication } from './application.ts'
+import { type Application, applicationBytesMax, parseApplication } from './application.ts'
 
 export interface PublishedApplication {
   /** CID of the published folder. */

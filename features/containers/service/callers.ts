@@ -11,7 +11,7 @@ import { type PackedRule, packAccessRule } from '../../../edge/rules/packed-rule
 import { protectsWholeSite } from '../../../edge/rules/protection-level.ts'
 import { idInPlaceholder } from '../../../edge/sites/encrypted-rules.ts'
 import { parseProxyFile, proxyFileName } from '../../../edge/sites/proxy-file.ts'
-import type { Host, HostedSites } from '../../../services/host.ts'
+import type { Host, HostedSites, Service } from '../../../services/host.ts'
 import type { SiteFiles } from '../../../services/site-files.ts'
 import type { Application } from './application.ts'
 import { splitTarget } from './ingress-socket.ts'
@@ -25,12 +25,7 @@ export type CallerCheck = (
   asker: Asker,
 ) => Promise<string | undefined>
 
-export type DecryptRuleFile = (
-  site: string,
-  root: string,
-  path: string,
-  signal: AbortSignal,
-) => Promise<Uint8Array | undefined>
+type DecryptRuleFile = NonNullable<Service['decryptRuleFile']>
 
 const fileLimits = { bytesMax: 1024 * 1024, filesMax: 1 }
 

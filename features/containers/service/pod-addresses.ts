@@ -15,6 +15,3 @@ export const podAddresses = {
   /** Returns the address of a link to something outside the application (io/links.ts). */
   link: (index: number) => `${prefix}${index + 100}`,
 }
-
-/** Source of an application's connections to the edge of its own machine, which must not take it for the operator. */
-export const applicationSource = '127.17.255.1'

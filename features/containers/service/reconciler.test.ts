@@ -7,6 +7,7 @@ import { seededRandom, shuffle } from '../../../base/random.ts'
 import type { Host } from '../../../services/host.ts'
 import type { Vote } from '../../../services/lease.ts'
 import { ann, bob, TestNetwork } from '../../../services/testing-host.ts'
+import type { Copy } from '../../../services/volume-copy.ts'
 import type { AppResponse } from '../api.ts'
 import type { Application, Service } from './application.ts'
 import type { PublishedApplication } from './applications.ts'
@@ -14,7 +15,7 @@ import type { Instance } from './deployment.ts'
 import type { Copies } from './engine.ts'
 import { createInstanceStates } from './instance-states.ts'
 import { Reconciler } from './reconciler.ts'
-import { type Copy, type CopyStore, VolumeReplica } from './volume-replica.ts'
+import { type CopyStore, VolumeReplica } from './volume-replica.ts'
 
 const withVolume = { volumes: [{ name: 'data', path: '/data' }] }
 

@@ -6,7 +6,8 @@ import { Fault } from '../../../base/fault.ts'
 import { seededRandom } from '../../../base/random.ts'
 import type { Vote } from '../../../services/lease.ts'
 import { TestNetwork } from '../../../services/testing-host.ts'
-import { type Copy, type CopyStore, VolumeReplica } from './volume-replica.ts'
+import type { Copy } from '../../../services/volume-copy.ts'
+import { type CopyStore, VolumeReplica } from './volume-replica.ts'
 
 /** State that survives a machine's restart. */
 class Disk implements CopyStore {

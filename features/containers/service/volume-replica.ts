@@ -19,21 +19,10 @@ import {
   leaseMessages,
   leaseMs,
   type Position,
-  position,
   type Vote,
 } from '../../../services/lease.ts'
+import { type Copy, copy, copyId, membersMax, peerId } from '../../../services/volume-copy.ts'
 import type { Application } from './application.ts'
-
-const membersMax = 3
-const peerId = v.pipe(v.string(), v.maxLength(100))
-export const copyId = v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/))
-/** A snapshot. Its index is its date, or higher if a clock is behind. Without members, the initial ones apply. */
-export const copy = v.object({
-  id: copyId,
-  ...position.entries,
-  members: v.pipe(v.array(peerId), v.maxLength(membersMax)),
-})
-export type Copy = Infer<typeof copy>
 
 const status = v.object({
   kind: v.literal('status'),

@@ -22,7 +22,7 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { fileLimits, unreadable, unwritten } from '../../../base/io/file.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { copy } from '../../../features/containers/service/volume-replica.ts'
+import { copy } from '../../volume-copy.ts'
 import { ageMagic, decrypted, encrypted } from '../encryption.ts'
 
 export const manifestName = 'backup.json'

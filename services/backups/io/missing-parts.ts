@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { reportSuspicion } from '../../../base/io/copy-database.ts'
 import { readMarks } from '../../../base/io/damage-marks.ts'
-import { fileLimits, readBytes, readJson, readWholeFile } from '../../../base/io/file.ts'
+import { fileLimits, readBytes, readWholeFile } from '../../../base/io/file.ts'
 import { checkState } from '../../../base/io/state-file.ts'
 import { parse } from '../../../base/schema.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -18,9 +18,6 @@ import { readObjectLists } from '../../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../../content/io/pinned-roots-file.ts'
 import { hasUnknownReferences } from '../../../content/io/reference-holders.ts'
 import { blocksBelow, listedRoots } from '../../../content/io/stored-references.ts'
-import { volumesOf } from '../../../features/containers/service/application.ts'
-import { createApplications } from '../../../features/containers/service/applications.ts'
-import { tenuresIn } from '../../../features/containers/service/io/volume-parts.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { followedContracts } from '../../../registry-contract/names/event-signatures.ts'
 import { createRegistry, type Registry } from '../../../registry-contract/names/registry.ts'
@@ -31,6 +28,7 @@ import { isSpaceOf, labelOfSpace } from '../../key-value/value-spaces.ts'
 import { decodeRoot } from '../../live-network.ts'
 import { siteFiles } from '../../site-files.ts'
 import { labelOfTenure } from '../../tenures.ts'
+import { backupParts } from './feature-backups.ts'
 import { findDamage } from './find-damage.ts'
 
 interface Contents {
@@ -221,16 +219,6 @@ async function volumesOfOthers({ data, volumes }: Contents, roots: Map<string, s
   const files = siteFiles(cid =>
     readWholeFile(blockPathOf(join(data, 'blocks'), formatCid(cid)), fileLimits.json),
   )
-  const find = createApplications({ rootOf: label => roots.get(label) }, files)
-  const claims = (await readJson(join(data, 'hosting', 'claims.json')).catch(withoutFault)) as
-    | { tenures?: object }
-    | undefined
-  const labels = [...(await tenuresIn(data).catch(() => [])), ...Object.keys(claims?.tenures ?? {})].map(
-    labelOfTenure,
-  )
-  for (const label of roots.keys()) {
-    const found = await find(label, new AbortController()).catch(withoutFault)
-    if (found !== undefined && volumesOf(found.application).length > 0) labels.push(label)
-  }
-  return labels.filter(label => !volumes.some(({ tenure }) => labelOfTenure(tenure) === label))
+  const found = await Promise.all(backupParts.map(part => part.sitesWithVolumes?.(data, roots, files) ?? []))
+  return found.flat().filter(label => !volumes.some(({ tenure }) => labelOfTenure(tenure) === label))
 }

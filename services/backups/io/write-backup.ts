@@ -24,7 +24,6 @@ import { type SettingName, type Settings, settingDefinitions } from '../../../co
 import { blockBytesMax } from '../../../content/dag/block.ts'
 import { parseCid, verifies } from '../../../content/dag/cid.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
-import { addVolumes } from '../../../features/containers/service/io/volume-parts.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import { classOfFile, isBackedUp } from '../data-files.ts'
 import {
@@ -38,6 +37,7 @@ import {
   type WritePart,
   writeArchive,
 } from './archive.ts'
+import { backupParts } from './feature-backups.ts'
 import { type MissingParts, missingParts, referencedBlocks } from './missing-parts.ts'
 import { openScratchFolder } from './scratch-folder.ts'
 
@@ -195,7 +195,8 @@ async function addAll(
   await copyData(data, join(copies, 'data'), '', room)
   // The copy of a database may name an object that was added after the copy of its list.
   if (hasContent) await addBlocksOf(join(copies, 'data'), data)
-  const volumes = lacksRoot ? [] : await addVolumes(add, data)
+  const addVolumes = lacksRoot ? undefined : backupParts.find(part => part.addVolumes)?.addVolumes
+  const volumes = (await addVolumes?.(add, data)) ?? []
   const missing = await missingParts({
     ...source,
     copies: join(copies, 'data'),

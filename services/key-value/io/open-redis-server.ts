@@ -1,15 +1,12 @@
 // The values of sites for programs that speak the Redis protocol.
 
-import type { Socket } from 'node:net'
 import { isFault } from '../../../base/fault.ts'
 import { listenOnAll } from '../../../base/io/wildcard-listeners.ts'
 import { decodePassword } from '../../../registry-contract/signed/redis-password.ts'
 import type { Host } from '../../host.ts'
+import type { AcceptClient } from '../../io/accept-client.ts'
 import { type ConnectionOptions, RedisConnection } from './redis-connection.ts'
 import { passwordCheckMs, type RedisServerOptions, serveRedis } from './redis-server.ts'
-
-/** Serves a client in an application on this machine. With `site`, it uses that store without a password. */
-export type AcceptClient = (socket: Socket, site: string | undefined) => void
 
 /** A port that is in use is logged: it may belong to a Redis of the machine. */
 export async function openRedis(host: Host, attach: ConnectionOptions['attach']): Promise<AcceptClient> {

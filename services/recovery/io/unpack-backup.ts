@@ -6,20 +6,20 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
-import { withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readTextFile } from '../../../base/io/file.ts'
 import { listed } from '../../../base/text/counted.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
-import { restoreVolumes } from '../../../features/containers/service/io/volume-parts.ts'
 import { type Addresses, networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { privateKeySigner } from '../../../registry-contract/io/wallet/key-signer.ts'
 import { privateKeyOf } from '../../../registry-contract/io/wallet/private-key.ts'
 import { readWalletKey } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import type { Author } from '../../../resolver/changes/change-key.ts'
 import { type ArchiveKeys, type Manifest, readArchive } from '../../backups/io/archive.ts'
+import { backupParts } from '../../backups/io/feature-backups.ts'
 import { layState, newerInState } from '../../backups/io/lay-state.ts'
 import type { TeamState } from '../../backups/state-changes.ts'
 import { type Original, writeRestoreMark } from '../../chain/restore-mark.ts'
@@ -121,7 +121,9 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   await writeRestoreMark(unpacked, original)
   const compared = [...partners.active.filter(one => !others.includes(one)), ...ahead, ...silent]
   await requestEpoch(unpacked, { restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])) })
-  await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
+  if (manifest.volumes.length > 0 && !backupParts.some(part => part.addVolumes))
+    throw new Fault('input/invalid', 'the backup has volumes, and this program was built without containers')
+  for (const part of backupParts) await part.restore?.(stage, manifest, settings)
   const restored: Unpacked = {
     createdAt,
     stateAt,

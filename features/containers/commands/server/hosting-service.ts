@@ -1,16 +1,17 @@
 // Installs and removes what applications need on a server: packages of the system, and inxt-hosting.service.
 
 import { existsSync } from 'node:fs'
-import { chmod, readdir, rename, rm } from 'node:fs/promises'
+import { chmod, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../../base/fault.ts'
-import { makeFolder, readOptionalText, readTextFile, writeWhole } from '../../../../base/io/file.ts'
+import { makeFolder, readOptionalText, writeWhole } from '../../../../base/io/file.ts'
 import { installPackages } from '../../../../cli/commands/edge/install-engine.ts'
 import {
   commandLine,
   giveToService,
   installUnit,
   programArgs,
+  rootDropIns,
   run,
   type ServicePaths,
   shippedUnit,
@@ -18,7 +19,6 @@ import {
   unitFileOf,
 } from '../../../../cli/commands/edge/systemd-service.ts'
 import { printWarning } from '../../../../cli/terminal.ts'
-import { service } from '../../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../../config/all-settings.ts'
 import {
   deleteImages,
@@ -70,17 +70,6 @@ export function hostingUnitText(shipped: string, program: readonly string[]): st
   return shipped.replaceAll(/\/opt\/inxt\/current\/bin\/inxt(?= edge runtime)/g, () => commandLine(program))
 }
 
-/** Returns the operator's drop-ins that run the edge as root. */
-async function rootDropIns(): Promise<string[]> {
-  const found: string[] = []
-  for (const name of await readdir(service.dropIns).catch(() => [])) {
-    const path = join(service.dropIns, name)
-    if (name.endsWith('.conf') && /^\s*User\s*=\s*(root|0)?\s*$/m.test(await readTextFile(path)))
-      found.push(path)
-  }
-  return found
-}
-
 /**
  * Installs the unit, which starts with the edge. An edge that runs as root is only changed with `dropsRoot`.
  * Returns whether the edge must start again. Faults: config/*, state/unwritten.
@@ -127,15 +116,13 @@ async function leaveRoot(paths: ServicePaths, dropIns: readonly string[]): Promi
   giveToService(paths)
 }
 
-/** Gives a restored data folder to the edge's user. Moves its disks to the hosting service, even if that is off. */
+/** Moves the disks of a restored data folder to the hosting service, even if that is off. */
 export async function settleRestored(paths: ServicePaths): Promise<void> {
   if ((await rootDropIns()).length > 0) return
   const own = join(paths.data, 'hosting')
-  if ((await findDisks(own)).length > 0) {
-    await claimServiceFolder(own)
-    await moveDisks(paths.data)
-  }
-  giveToService(paths)
+  if ((await findDisks(own)).length === 0) return
+  await claimServiceFolder(own)
+  await moveDisks(paths.data)
 }
 
 /** Stops the service's containers, and removes its unit and the images. Keeps the volumes. Fault app/failed. */

@@ -11,7 +11,8 @@ import { PeerRequests } from '../../../../overlay/io/peer-requests.ts'
 import { jsonMessage, readJsonMessage } from '../../../../overlay/json-messages.ts'
 import type { Host } from '../../../../services/host.ts'
 import { labelOfTenure } from '../../../../services/tenures.ts'
-import { copy, copyId, type ReplicaMessage, replicaMessage, type VolumeReplica } from '../volume-replica.ts'
+import { copy, copyId } from '../../../../services/volume-copy.ts'
+import { type ReplicaMessage, replicaMessage, type VolumeReplica } from '../volume-replica.ts'
 import type { CopyStream, VolumeStore } from './volume-store.ts'
 
 export type ExchangeHost = Pick<Host, 'log'> & {

@@ -8,10 +8,11 @@ import { Fault, isFault } from '../../../../base/fault.ts'
 import { makeFolder, readJson } from '../../../../base/io/file.ts'
 import { parse, wholeNumber } from '../../../../base/schema.ts'
 import type { Vote } from '../../../../services/lease.ts'
+import type { Copy } from '../../../../services/volume-copy.ts'
 import type { Runtime } from '../privileged/client.ts'
 import { copiesFile, type DiskState } from '../privileged/volume-files.ts'
 import { volumeOperations as operations } from '../privileged/volume-operations.ts'
-import type { Copy, CopyStore } from '../volume-replica.ts'
+import type { CopyStore } from '../volume-replica.ts'
 
 const vote = v.object({ version: v.literal(1), epoch: wholeNumber, candidate: v.optional(v.string()) })
 

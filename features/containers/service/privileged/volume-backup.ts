@@ -10,9 +10,9 @@ import { join } from 'node:path'
 import { Fault } from '../../../../base/fault.ts'
 import { isAlive, unlessMissing } from '../../../../base/io/file.ts'
 import { retry } from '../../../../base/io/poll.ts'
+import type { Copy } from '../../../../services/volume-copy.ts'
 import { volumePattern } from '../application.ts'
 import { diskProblem, mountDisk } from '../io/loop-disk.ts'
-import type { Copy } from '../volume-replica.ts'
 import {
   btrfs,
   checked,

@@ -17,10 +17,10 @@ import { createKeyedMutex } from '../../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../../base/fault.ts'
 import { makeFolder } from '../../../../base/io/file.ts'
 import { Shell } from '../../../../base/io/shell.ts'
+import type { Copy } from '../../../../services/volume-copy.ts'
 import type { DiskUse } from '../../api.ts'
 import { growDisk, growthBytesMax, isMounted, mountDisk, unmount } from '../io/loop-disk.ts'
 import { lastWords, runTool } from '../io/run-tool.ts'
-import type { Copy } from '../volume-replica.ts'
 import {
   btrfs,
   checked,

@@ -9,8 +9,8 @@ import * as v from 'valibot'
 import { Fault, isFault } from '../../../../base/fault.ts'
 import { readJson, writeWhole } from '../../../../base/io/file.ts'
 import { type Infer, parse, wholeNumber } from '../../../../base/schema.ts'
+import { copy } from '../../../../services/volume-copy.ts'
 import { endOf, lastWords, runTool } from '../io/run-tool.ts'
-import { copy } from '../volume-replica.ts'
 import type { diskState } from './volume-operations.ts'
 
 export type DiskState = Infer<typeof diskState>

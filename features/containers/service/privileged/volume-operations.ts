@@ -2,9 +2,9 @@
 
 import * as v from 'valibot'
 import { wholeNumber } from '../../../../base/schema.ts'
+import { copy, copyId } from '../../../../services/volume-copy.ts'
 import { diskUse } from '../../api.ts'
 import { volumePattern } from '../application.ts'
-import { copy, copyId } from '../volume-replica.ts'
 import { defineOperations } from './operation.ts'
 
 /** The key of a tenure (services/tenures.ts) becomes the name of a folder. */

@@ -3,24 +3,25 @@
 import { existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join } from 'node:path'
-import { Fault, isFault } from '../../../../base/fault.ts'
-import { unlessMissing } from '../../../../base/io/file.ts'
-import { type AddFile, fileOf, type Manifest } from '../../../../services/backups/io/archive.ts'
-import { isFolderOfRoot, runtimeFolderOf, serviceFolder } from '../../../../services/io/hosting-places.ts'
-import { labelOfTenure } from '../../../../services/tenures.ts'
-import { receiveVolumes, sendVolumes } from '../privileged/volume-backup.ts'
-import { copiesFile } from '../privileged/volume-files.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { readJson } from '../../base/io/file.ts'
+import type { Settings } from '../../config/all-settings.ts'
+import { type AddFile, fileOf, type Manifest } from '../../services/backups/io/archive.ts'
+import {
+  isFolderOfRoot,
+  runtimeFolderOf,
+  serviceFolder,
+  tenuresIn,
+  volumesIn,
+} from '../../services/io/hosting-places.ts'
+import type { SiteFiles } from '../../services/site-files.ts'
+import { labelOfTenure } from '../../services/tenures.ts'
+import { volumesOf } from './service/application.ts'
+import { createApplications } from './service/applications.ts'
+import { receiveVolumes, sendVolumes } from './service/privileged/volume-backup.ts'
+import { copiesFile } from './service/privileged/volume-files.ts'
 
 const partBytes = 8 * 1024 * 1024
-
-export const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
-
-export async function tenuresIn(data: string): Promise<string[]> {
-  const names: string[] = []
-  for (const folder of [volumesIn(data), join(await runtimeFolderOf(join(data, 'hosting')), 'volumes')])
-    names.push(...((await fs.readdir(folder).catch(unlessMissing)) ?? []))
-  return [...new Set(names)].filter(name => !name.startsWith('.'))
-}
 
 export async function addVolumes(add: AddFile, data: string): Promise<Manifest['volumes']> {
   const volumes: Manifest['volumes'][number][] = []
@@ -70,6 +71,28 @@ async function* inParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   }
   yield Buffer.concat(waiting)
 }
+
+export async function sitesWithVolumes(
+  data: string,
+  roots: ReadonlyMap<string, string>,
+  files: SiteFiles,
+): Promise<string[]> {
+  const find = createApplications({ rootOf: label => roots.get(label) }, files)
+  const claims = (await readJson(join(data, 'hosting', 'claims.json')).catch(withoutFault)) as
+    | { tenures?: object }
+    | undefined
+  const labels = [...(await tenuresIn(data).catch(() => [])), ...Object.keys(claims?.tenures ?? {})].map(
+    labelOfTenure,
+  )
+  for (const label of roots.keys()) {
+    const found = await find(label, new AbortController()).catch(withoutFault)
+    if (found !== undefined && volumesOf(found.application).length > 0) labels.push(label)
+  }
+  return labels
+}
+
+export const restore = (stage: string, manifest: Manifest, settings: Settings): Promise<void> =>
+  restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
 
 /** Makes the disks in the data folder of an unpacked archive. Each part is deleted after its use, to save space. */
 export async function restoreVolumes(

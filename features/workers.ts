@@ -1,0 +1,3 @@
+// What the features add to the HTTP workers of an edge (daemon/workers/edge-pipeline.ts).
+
+export { openWorkerApplications } from './containers/service/io/worker-applications.ts'
