@@ -1,6 +1,7 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
+import { addPartners } from '../features/partners/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
@@ -12,7 +13,6 @@ import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addFaucet, addNetworks } from './program/networks.ts'
 import { example } from './program/options.ts'
-import { addPartners } from './program/partners.ts'
 import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing, addReceipts } from './program/publish.ts'

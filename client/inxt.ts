@@ -79,7 +79,7 @@ export type { ExplainRequest, Explanation } from './selection/explain-answer.ts'
 
 // ## Partners
 
-const partners = () => import('./partners/partners.ts')
+const partners = () => import('../features/partners/client/partners.ts')
 export const invitePartner = lazy(partners, 'invitePartner')
 export const addPartner = lazy(partners, 'addPartner')
 export const listPartners = lazy(partners, 'listPartners')
@@ -99,7 +99,7 @@ export type {
   RecoveryKeyRequest,
   TakenCopy,
   TakeRequest,
-} from './partners/partners.ts'
+} from '../features/partners/client/partners.ts'
 
 // ## Versions and names
 

@@ -7,6 +7,7 @@ import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import { publicEdgeAddress } from '../../config/public-ports.ts'
+import type { Partners } from '../../features/partners/service/partners.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
@@ -19,7 +20,6 @@ import { type Epoch, partnerLimits } from '../../services/partners/api.ts'
 import { readEpochState } from '../../services/partners/epochs/epoch-file.ts'
 import { findSuccessor, requireNoSuccessor } from '../../services/partners/epochs/own-epoch.ts'
 import { askForEpochs, epochTimeoutMs } from '../../services/partners/io/ask-for-epochs.ts'
-import type { Partners } from '../../services/partners/partners.ts'
 
 const reviewMs = 5000
 /** A test restore asks nobody, but must raise its epoch as soon as it is confirmed. */

@@ -1,6 +1,7 @@
 // The page of `inxt dashboard`: the visitor's sites and domains, the network, its team, and costs and earnings.
 
 import { render, type VNode } from 'preact'
+import { Partners } from '../../features/partners/page/partners.tsx'
 import { isUp } from '../overviews/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
@@ -12,7 +13,6 @@ import { EdgePage } from './network/edge-page.tsx'
 import { NetworkPage } from './network/network-page.tsx'
 import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
 import { isSite, isTeamAddress } from './network-source.ts'
-import { Partners } from './partners/partners.tsx'
 import { Earnings } from './payments/earnings.tsx'
 import { Spending } from './payments/spending.tsx'
 import { useRoute } from './route.tsx'

@@ -3,8 +3,8 @@
 // A mirrored site gets a label that no registered name can have, so it shares no rules, secrets or data with one.
 
 import { type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
+import type { Mirror, MirroredSite } from '../../features/partners/service/mirror.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import type { Mirror, MirroredSite } from './mirror.ts'
 
 export interface ServedCopy extends Omit<MirroredSite, 'name'> {
   readonly hosts: readonly string[]

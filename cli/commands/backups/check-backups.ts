@@ -13,8 +13,8 @@ import {
   warning,
 } from '../../../client/checks/check-result.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
-import { listPartners } from '../../../client/partners/partners.ts'
 import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
+import { listPartners } from '../../../features/partners/client/partners.ts'
 import { readDestinations } from '../../../services/backups/io/destinations.ts'
 import { refusedCopy } from '../../../services/backups/io/restored-copy.ts'
 import { confirmationHint, readOriginal, testRestoreEffect } from '../../../services/chain/restore-mark.ts'

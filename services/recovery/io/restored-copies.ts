@@ -10,12 +10,12 @@ import { blockBytesMax } from '../../../content/dag/block.ts'
 import { formatCid, inlineBytes, parseCid } from '../../../content/dag/cid.ts'
 import { walk } from '../../../content/dag/walk-blocks.ts'
 import { blockPathOf } from '../../../content/io/block-files.ts'
+import { itemKey, itemsIn, openNote } from '../../../features/partners/service/sent-copies.ts'
 import { partnerApi } from '../../partners/api.ts'
 import { genuineLabels } from '../../partners/backups/backup-label.ts'
 import { PartnerKey } from '../../partners/partner-key.ts'
 import { askAny, callPartner, downloadBlock, type PartnerWire } from '../../partners/partner-wire.ts'
 import type { Owned, Partnerships } from '../../partners/partnerships.ts'
-import { itemKey, itemsIn, openNote } from '../../partners/sent-copies.ts'
 
 /** The partnerships in a backup. */
 export interface SavedPartners {
