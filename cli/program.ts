@@ -1,7 +1,6 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
-import { addPartners } from '../features/partners/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
@@ -27,7 +26,6 @@ export const program = rootCommand()
 
 program.commandsGroup('Networks:')
 addNetworks(program)
-addPartners(program)
 addFeatures('networks', program)
 
 program.commandsGroup('Servers:')

@@ -77,30 +77,6 @@ export type { HealthRequest } from './health/read-health.ts'
 export type { NotificationRequest, NotificationState } from './notifications/notifications.ts'
 export type { ExplainRequest, Explanation } from './selection/explain-answer.ts'
 
-// ## Partners
-
-const partners = () => import('../features/partners/client/partners.ts')
-export const invitePartner = lazy(partners, 'invitePartner')
-export const addPartner = lazy(partners, 'addPartner')
-export const listPartners = lazy(partners, 'listPartners')
-export const readRecoveryKey = lazy(partners, 'readRecoveryKey')
-export const setPartnerQuota = lazy(partners, 'setPartnerQuota')
-export const takeFromPartner = lazy(partners, 'takeFromPartner')
-export const removePartner = lazy(partners, 'removePartner')
-export type {
-  AddPartnerRequest,
-  ChangedPartner,
-  InvitePartnerRequest,
-  PartnerInvitation,
-  PartnerQuotaRequest,
-  PartnerRequest,
-  PartnerState,
-  RecoveryKey,
-  RecoveryKeyRequest,
-  TakenCopy,
-  TakeRequest,
-} from '../features/partners/client/partners.ts'
-
 // ## Versions and names
 
 const versions = () => import('./publish/site-versions.ts')

@@ -63,6 +63,6 @@ export async function openServices(
     bans: { routes: banRoutes(host, rules, [applicationSource]) },
   }
   for (const [name, { load }] of Object.entries(features))
-    opened[name] = await (await load()).open(host, { opened, checks })
+    if (load) opened[name] = await (await load()).open(host, { opened, checks })
   return combineServices(opened)
 }

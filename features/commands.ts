@@ -2,3 +2,4 @@
 
 export * as containers from './containers/program.ts'
 export * as ipfs from './ipfs/program.ts'
+export * as partners from './partners/program.ts'

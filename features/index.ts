@@ -6,4 +6,5 @@ import type { Feature } from '../services/feature.ts'
 export const features: Readonly<Record<string, Feature>> = {
   containers: { load: () => import('./containers/edge.ts') },
   ipfs: { load: () => import('./ipfs/edge.ts') },
+  partners: { standby: () => import('./partners/service/io/open-standby.ts') },
 }

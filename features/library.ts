@@ -2,3 +2,4 @@
 
 export * from './containers/library.ts'
 export * from './ipfs/library.ts'
+export * from './partners/library.ts'

@@ -1,3 +1,4 @@
 // The operations that the features add to the dashboard's server.
 
 export { operations as containers } from './containers/operations.ts'
+export { operations as partners } from './partners/operations.ts'

@@ -1,3 +1,4 @@
 // The features that add to the dashboard's page. dashboard/page/page-parts.tsx describes what they export.
 
 export * as containers from './containers/pages.tsx'
+export * as partners from './partners/pages.tsx'

@@ -1,12 +1,15 @@
 // What an optional feature adds to an edge. features/index.ts lists them.
 
 import type { HealthChecks } from './health/health-checks.ts'
-import type { Host, Service } from './host.ts'
+import type { BaseHost, Host, Service } from './host.ts'
+import type { Standby, StandbyParts } from './partners/standby.ts'
 
 export interface Feature {
   /** The features that this one imports. They come earlier in the list. */
   readonly needs?: readonly string[]
-  load(): Promise<{ open(host: Host, parts: EdgeParts): Promise<Service> }>
+  load?(): Promise<{ open(host: Host, parts: EdgeParts): Promise<Service> }>
+  /** Opens before the certificates, which depend on it, and only in a private network. */
+  standby?(): Promise<{ openStandby(host: BaseHost, parts: StandbyParts): Promise<Standby> }>
 }
 
 export interface EdgeParts {

@@ -1,13 +1,13 @@
 // Finds the secrets that a person had or could get, and that stay valid after the person is removed.
 
 import { withoutFault } from '../../base/fault.ts'
-import { partnersOf } from '../../features/partners/client/partners.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { fromLogs } from '../domains/list-domains.ts'
+import { partnersOf } from '../partners/ask-about-partners.ts'
 import { type Exposure, isSignedByEdges, readSecrets } from '../theft/exposure.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { RemovalPlan } from './remove-member.ts'

@@ -9,7 +9,6 @@ import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { Welcome } from '../../edge/pipeline/welcome-page.ts'
 import type { OriginState } from '../../edge/proxy/origin-state.ts'
 import type { RuleCache } from '../../edge/sites/rule-files.ts'
-import type { HostSide } from '../../features/partners/service/host-side.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { SiteAccess } from '../../services/access/site-access.ts'
 import type { CertificatePart } from '../../services/certificates/io/certificates.ts'
@@ -20,6 +19,7 @@ import type { Network } from '../../services/live-network.ts'
 import type { Health } from '../../services/monitoring/io/health.ts'
 import type { Watch } from '../../services/monitoring/io/watch.ts'
 import type { SeesDetails } from '../../services/monitoring/status-secret.ts'
+import type { Standby } from '../../services/partners/standby.ts'
 import type { PaymentPart } from '../../services/payments/payments.ts'
 import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'
 import type { CidSubdomains } from '../../services/publish/roots-with-subdomain.ts'
@@ -61,7 +61,7 @@ interface EdgeSources {
 interface SiteSources {
   readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
   /** The copies that this edge serves for partners. An open network has none. */
-  readonly mirrors: Pick<HostSide, 'table' | 'countTraffic'> | undefined
+  readonly mirrors: Standby['hosting'] | undefined
   /** Content that is served under a host for each CID. Undefined turns that off. */
   readonly subdomains: CidSubdomains | undefined
   readonly otherVersions: VersionsPart

@@ -7,7 +7,6 @@ import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import { publicEdgeAddress } from '../../config/public-ports.ts'
-import type { Partners } from '../../features/partners/service/partners.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
@@ -16,10 +15,12 @@ import { writeRestoreMark } from '../../services/chain/restore-mark.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import { findAnswering } from '../../services/health/duplicate-identity.ts'
 import type { BaseHost } from '../../services/host.ts'
-import { type Epoch, partnerLimits } from '../../services/partners/api.ts'
+import { type Epoch, partnerApi, partnerLimits } from '../../services/partners/api.ts'
 import { readEpochState } from '../../services/partners/epochs/epoch-file.ts'
-import { findSuccessor, requireNoSuccessor } from '../../services/partners/epochs/own-epoch.ts'
+import { findSuccessor, requireNoSuccessor, reviewEpoch } from '../../services/partners/epochs/own-epoch.ts'
 import { askForEpochs, epochTimeoutMs } from '../../services/partners/io/ask-for-epochs.ts'
+import { callPartner, type PartnerWire } from '../../services/partners/partner-wire.ts'
+import type { Partnerships } from '../../services/partners/partnerships.ts'
 
 const reviewMs = 5000
 /** A test restore asks nobody, but must raise its epoch as soon as it is confirmed. */
@@ -37,17 +38,21 @@ export async function refuseReplacedEdge(context: EdgeContext, registry: Registr
 }
 
 /** Resolves when the partners have answered once, or the time is up. Faults: state/replaced, state/copied. */
-export async function watchEpoch(host: BaseHost, partners: Partners): Promise<void> {
+export async function watchEpoch(
+  host: BaseHost,
+  partnerships: Partnerships,
+  wire: PartnerWire,
+): Promise<void> {
   const { settings, folder, registry, peers, log } = host
   const server = { folder, address: settings['edge.address'], peerKey: peerKeyOf(peers.self) }
   const review = async (otherEdges: number): Promise<void> => {
     if (host.mayBeTestRestore()) return
     const heard = await Promise.all([
-      partners.askForEpochs(server.peerKey, epochTimeoutMs),
+      askHosts(peers, partnerships, wire),
       askOtherEdges(registry, server.peerKey, otherEdges),
     ])
     await spareRunningServer(host, peers.self, heard.flat())
-    await partners.reviewEpoch(server, heard.flat()).catch(error => {
+    await reviewEpoch(server, host, partnerships, heard.flat()).catch(error => {
       if (isFault(error, 'state/replaced')) throw error
       // A disk that fails is reported as such, and must not keep the edge from serving.
       withoutFault(error)
@@ -63,6 +68,21 @@ export async function watchEpoch(host: BaseHost, partners: Partners): Promise<vo
   }
   const pauseMs = (): number => (host.mayBeTestRestore() ? confirmationMs : reviewMs)
   host.stack.defer(startInterval(pauseMs, () => review(1), onError))
+}
+
+/** Returns what the hosts of this team say of its edges, unverified. */
+async function askHosts(
+  peers: BaseHost['peers'],
+  partnerships: Partnerships,
+  wire: PartnerWire,
+): Promise<Epoch[]> {
+  const keys = new Set([peerKeyOf(peers.self), ...peers.registered().map(({ peerKey }) => peerKey)])
+  const call = { body: { peerKeys: [...keys].slice(0, partnerLimits.edgesMax) }, timeoutMs: epochTimeoutMs }
+  const answers = partnerships
+    .owned()
+    .flatMap(({ endedBy, edges }) => (endedBy === undefined ? edges : []))
+    .map(edge => callPartner(wire, edge, partnerApi.epochs, call).catch(withoutFault))
+  return (await Promise.all(answers)).flatMap(answer => answer?.epochs ?? [])
 }
 
 function askOtherEdges(registry: BaseHost['registry'], peerKey: string, count: number): Promise<Epoch[]> {

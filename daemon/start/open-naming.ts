@@ -2,10 +2,8 @@
 
 import { onFirstUse } from '../../base/memoize.ts'
 import { serverHost } from '../../base/text/server-host.ts'
+import type { Routes } from '../../edge/dependencies.ts'
 import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
-import type { BackupCommand } from '../../features/partners/service/io/open-standby.ts'
-import { openPartners } from '../../features/partners/service/io/open-standby.ts'
-import type { Partners } from '../../features/partners/service/partners.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
@@ -18,12 +16,14 @@ import { type Domains, openDomains } from '../../services/domains/domains.ts'
 import { openDomainSockets } from '../../services/domains/io/domain-sockets.ts'
 import { servesTestDomains } from '../../services/domains/test-domains.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
+import type { BackupCommand, Standby } from '../../services/partners/standby.ts'
 import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'
 import { openPreviews, type Previews } from '../../services/publish/io/previews.ts'
 import { type CidSubdomains, createCidSubdomains } from '../../services/publish/roots-with-subdomain.ts'
 import type { TrustedPolicies } from '../../services/selection/trusted-policies.ts'
 import { openKeptVersions, type VersionsPart } from '../content/open-kept-versions.ts'
 import { createNames } from '../dns/site-names.ts'
+import { openPartners } from '../partners/partners.ts'
 import { openPrivacy } from '../privacy/privacy.ts'
 import { openZones } from '../zones/open-owner-zones.ts'
 import type { CoreParts } from './join-network.ts'
@@ -45,7 +45,8 @@ export interface NamingParts {
   /** Undefined if HTTPS is off. */
   readonly certificates: CertificatePart | undefined
   /** Undefined on an open network. */
-  readonly partners: Partners | undefined
+  readonly partners: Standby | undefined
+  readonly epochs: Routes | undefined
   readonly privacy: TeamPrivacy
 }
 
@@ -107,16 +108,9 @@ export async function openNaming(
   const zones = discovery.dns.withZones(() => domains.zones(domainZones.zones()), names, labelOf)
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
   const isPrivate = isPrivateNetwork(chain.addresses)
-  const partners = isPrivate
-    ? await openPartners(host, {
-        network,
-        content,
-        domains,
-        domainZones,
-        siteRules,
-        backUp,
-      })
-    : undefined
+  const { partners, epochs } = isPrivate
+    ? await openPartners(host, { network, content, domains, domainZones, siteRules, backUp })
+    : {}
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))
   const certificates = await openCertificates(context, network, {
     isPrivate,
@@ -178,6 +172,7 @@ export async function openNaming(
     zones,
     certificates,
     partners,
+    epochs,
   }
 }
 

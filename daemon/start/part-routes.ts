@@ -27,7 +27,7 @@ export interface RouteNeeds {
   readonly early: Pick<EarlyServices, 'admission'>
   readonly naming: Pick<
     NamingParts,
-    'privacy' | 'partners' | 'certificates' | 'otherVersions' | 'domainZones'
+    'privacy' | 'partners' | 'epochs' | 'certificates' | 'otherVersions' | 'domainZones'
   >
   readonly reports: Pick<Reports, 'reachability'>
   readonly sites: Pick<SiteServices, 'host'>
@@ -66,6 +66,7 @@ export function partRoutes(
     activity: history && core.activity?.routes(history),
     attester: core.attesterRoutes,
     notifications: notify?.routes,
+    epochs: naming.epochs,
     partners: partners?.routes({
       administrators: administratorCheck(
         core,

@@ -1,7 +1,6 @@
 // The page of `inxt dashboard`: the visitor's sites and domains, the network, its team, and costs and earnings.
 
 import { render, type VNode } from 'preact'
-import { Partners } from '../../features/partners/page/partners.tsx'
 import { isUp } from '../overviews/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
@@ -29,7 +28,6 @@ const titles: Readonly<Record<string, string>> = {
   network: 'Network',
   monitoring: 'Monitoring',
   members: 'Members',
-  partners: 'Partners',
   keys: 'Keys',
   history: 'History',
   spending: 'Spending',
@@ -47,7 +45,7 @@ function pagesOf(network: NetworkState | undefined): string[] {
     network.isPrivate
       ? isSite
         ? []
-        : ['monitoring', 'members', 'partners', ...featuresOf('private'), 'keys', 'history']
+        : ['monitoring', 'members', ...featuresOf('private'), 'keys', 'history']
       : ['spending', 'earnings', ...featuresOf('open')],
   )
 }
@@ -63,7 +61,6 @@ function Content({ page, below }: { readonly page: string; readonly below: reado
     domains: <Domains route={below} />,
     monitoring: <Monitoring />,
     members: <Members />,
-    partners: <Partners />,
     keys: <Keys />,
     history: <History />,
   }

@@ -15,7 +15,7 @@ const size = whole(0, Number.MAX_SAFE_INTEGER)
 const quota = v.object({ diskBytes: size, trafficBytes: size })
 const partner = text(253)
 
-export const partnerOperations = {
+export const operations = {
   'partner.list': operation({ input: {}, run: (_, { request }) => listPartners(request) }),
   'partner.invite': operation({
     input: quota.entries,

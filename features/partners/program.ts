@@ -9,7 +9,7 @@ const commands = () => import('./commands/partner.ts')
 const name = ['<partner>', 'name or id from `inxt partner list`'] as const
 const yes = ['--yes', 'continue without a prompt', false] as const
 
-export function addPartners(program: Command): void {
+export function networks(program: Command): void {
   const partner = program
     .command('partner')
     .description("keep another team's domains and static sites online")

@@ -3,8 +3,26 @@
 // A mirrored site gets a label that no registered name can have, so it shares no rules, secrets or data with one.
 
 import { type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
-import type { Mirror, MirroredSite } from '../../features/partners/service/mirror.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
+import type { ZoneCopy } from './api.ts'
+
+export interface MirroredSite {
+  readonly name: string
+  readonly root: string
+  readonly rules: readonly SiteRule[]
+}
+
+/** What an edge has of one owner. */
+interface Mirror {
+  zones(): readonly Zone[]
+  served(): readonly MirroredSite[]
+  readonly copies: {
+    readonly zones: ReadonlyMap<string, { readonly copy: ZoneCopy }>
+    readonly roots: readonly string[]
+    hostsOf(site: string): readonly string[]
+  }
+}
 
 export interface ServedCopy extends Omit<MirroredSite, 'name'> {
   readonly hosts: readonly string[]

@@ -21,6 +21,7 @@ const typeLengthMax = 140
 /** The sections of features that follow a section of the core. Any other one comes at the end. */
 const featuresAfter: Readonly<Record<string, readonly string[]>> = {
   Secrets: ['Applications'],
+  'Checks and notifications': ['Partners'],
   'Zone files': ['Sources on IPFS'],
 }
 const titlesIn = (file: string) => [...readFileSync(file, 'utf8').matchAll(/^\/\/ ## (.*)$/gm)]

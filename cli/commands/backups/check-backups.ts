@@ -13,8 +13,9 @@ import {
   warning,
 } from '../../../client/checks/check-result.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
+import { withWallet } from '../../../client/operations/signed-request.ts'
+import { partnersOf } from '../../../client/partners/ask-about-partners.ts'
 import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
-import { listPartners } from '../../../features/partners/client/partners.ts'
 import { readDestinations } from '../../../services/backups/io/destinations.ts'
 import { refusedCopy } from '../../../services/backups/io/restored-copy.ts'
 import { confirmationHint, readOriginal, testRestoreEffect } from '../../../services/chain/restore-mark.ts'
@@ -38,7 +39,7 @@ export async function checkPartnerBackups(
   now: number,
 ): Promise<Checks> {
   if (!(await savedPartners(paths.data).catch(withoutFault))?.active.length) return notApplicable
-  const list = async () => listPartners((await administrator(paths)).request)
+  const list = async () => withWallet((await administrator(paths)).request, partnersOf)
   const partners = await list().catch(withoutFault)
   if (partners === undefined)
     return [notChecked('backup', 'the partners could not be listed', '`inxt partner list` shows why.')]

@@ -3,7 +3,6 @@
 import { mergeTables } from '../../../base/merge-tables.ts'
 import type { InferInput } from '../../../base/schema.ts'
 import * as features from '../../../features/operations.ts'
-import { partnerOperations } from '../../../features/partners/operations.ts'
 import { dnssecOperations } from './dnssec.ts'
 import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
@@ -28,7 +27,6 @@ export const operations = {
   ...dnssecOperations,
   ...storageOperations,
   ...monitoringOperations,
-  ...partnerOperations,
   ...edgeOperations,
   ...mergeTables(features),
 } satisfies Record<string, Operation>

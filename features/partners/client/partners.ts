@@ -1,24 +1,19 @@
 // Invites, adds, lists and removes the partners of a private network, and takes newer copies back after a restore.
 
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { callEdge } from '../../../base/io/edge-client.ts'
 import { poll } from '../../../base/io/poll.ts'
-import { signedGrant } from '../../../client/access/signed-grant.ts'
 import { changeZone, tryChange } from '../../../client/domains/change-zone.ts'
 import { openDomain } from '../../../client/domains/domain-session.ts'
 import type { Edit } from '../../../client/domains/remote-zone.ts'
-import { askInTurn } from '../../../client/edges/ask-in-turn.ts'
 import { edgesInRegistry, listClaims } from '../../../client/edges/registry-from-edges.ts'
-import { PrivateEdges } from '../../../client/io/private-edges.ts'
 import { formatOf, receiverUrl } from '../../../client/notifications/notifications.ts'
 import { type SignedRequest, withWallet } from '../../../client/operations/signed-request.ts'
+import { type Ask, partnersOf, withEdgesOf } from '../../../client/partners/ask-about-partners.ts'
 import { switchVersion } from '../../../client/publish/promote-or-rollback.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { partnerInvitationPrefix } from '../../../registry-contract/built-in/invitation.ts'
-import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
-import { allSites, grantLifeMsMax, partnersRoot } from '../../../registry-contract/signed/upload-grant.ts'
 import { isMadeByEdges, type RecordSet } from '../../../resolver/changes/record-sets.ts'
 import { type Partner, type PartnerItem, partnerApi } from '../../../services/partners/api.ts'
 import {
@@ -110,15 +105,6 @@ interface CopyRequest {
   readonly item: PartnerItem
 }
 
-interface Signed {
-  readonly authorization: string
-  readonly timeoutMs: number
-}
-
-/** Tries the edges until the one that talks to the partners answers. */
-type Ask = <T>(call: (edge: EdgeEndpoint, signed: Signed) => Promise<T>) => Promise<T>
-
-const timeoutMs = 30_000
 const firstCopiesMs = 45_000
 
 /** Offers space to another team. Faults: input/invalid, access/denied, net/unreachable. */
@@ -184,11 +170,6 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
       hint: `${cause.hint} The team of a partner sees your state with \`inxt partner list\`.`,
     })
   }
-}
-
-export async function partnersOf(chain: OpenChain, wallet: Wallet): Promise<readonly PartnerState[]> {
-  const list = (ask: Ask) => ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
-  return (await withEdgesOf(chain, wallet, list)).partners
 }
 
 /** Returns the key of the backups at a partner. The first call begins the daily backups. Faults as `invitePartner`. */
@@ -347,22 +328,4 @@ async function requireConsent(
 
 function withEdges<T>(request: SignedRequest, use: (ask: Ask, chain: OpenChain) => Promise<T>): Promise<T> {
   return withWallet(request, (chain, wallet) => withEdgesOf(chain, wallet, use))
-}
-
-async function withEdgesOf<T>(
-  chain: OpenChain,
-  wallet: Wallet,
-  use: (ask: Ask, chain: OpenChain) => Promise<T>,
-): Promise<T> {
-  if (!isPrivateNetwork(chain.addresses))
-    throw new Fault('input/invalid', 'only private networks have partners', {
-      hint: 'In an open network, the edges of other operators serve your sites already.',
-    })
-  const channel = await PrivateEdges.open(chain)
-  const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
-  const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
-  const edges = await edgesInRegistry(chain)
-  const ask: Ask = call =>
-    askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs }))
-  return await use(ask, chain)
 }

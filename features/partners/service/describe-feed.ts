@@ -4,10 +4,10 @@ import { sizeText } from '../../../base/bytes.ts'
 import { listed } from '../../../base/text/counted.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Partner, PartnerCopy } from '../../../services/partners/api.ts'
+import { itemKey } from '../../../services/partners/copy-notes.ts'
 import type { Feed } from './feed.ts'
 import { isAnswering, type Link } from './link.ts'
 import type { PlannedSite, PlannedZone } from './mirror-plan.ts'
-import { itemKey } from './sent-copies.ts'
 
 export type FeedState = Pick<
   Partner,

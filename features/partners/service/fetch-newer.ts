@@ -5,10 +5,11 @@ import { within } from '../../../base/concurrency/within.ts'
 import { Fault } from '../../../base/fault.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import { type PartnerItem, partnerApi } from '../../../services/partners/api.ts'
+import { itemKey } from '../../../services/partners/copy-notes.ts'
 import { callPartner, downloadBlock } from '../../../services/partners/partner-wire.ts'
 import { copyVersion } from './copy-store.ts'
 import type { Feed, FeedOptions } from './feed.ts'
-import { type HeldCopy, itemKey } from './sent-copies.ts'
+import type { HeldCopy } from './sent-copies.ts'
 
 type FetcherOptions = Pick<FeedOptions, 'host' | 'store' | 'wire'>
 

@@ -1,7 +1,6 @@
 // What one edge of a host holds for one owner: it follows the owner's offers, within the quota and the deny list.
 
 import type { CID } from 'multiformats/cid'
-import * as v from 'valibot'
 import { targetOf } from '../../../base/api/route.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
@@ -16,36 +15,13 @@ import type { BaseHost } from '../../../services/host.ts'
 import {
   type Holdings,
   type Offer,
-  offer,
   partnerApi,
   partnerLimits,
   type ZoneCopy,
-  zoneCopy,
 } from '../../../services/partners/api.ts'
+import type { heldSite, savedCopies, savedZone } from '../../../services/partners/copy-files.ts'
 import { downloadBlock, type PartnerWire } from '../../../services/partners/partner-wire.ts'
 import { type CopyStore, copyVersion, obstacleIn, type Progress } from './copy-store.ts'
-
-export const savedZone = v.object({
-  copy: zoneCopy,
-  at: v.number(),
-  bytes: v.number(),
-  validUntilAt: v.optional(v.number()),
-})
-
-const heldSite = v.object({
-  name: v.string(),
-  root: v.string(),
-  note: v.string(),
-  at: v.number(),
-  bytes: v.number(),
-})
-
-export const savedCopies = v.object({
-  offer: v.optional(offer),
-  sites: v.array(heldSite),
-  /** Versions that may have blocks here, and are no longer held. */
-  trash: v.array(v.string()),
-})
 
 type SavedZone = Infer<typeof savedZone>
 export type HeldZone = SavedZone & { readonly packed: PackedCopy }

@@ -5,27 +5,20 @@
 //   is silent, but ready    SERVFAIL                                SERVFAIL
 //   is down                 this edge for the sites that it has     the same
 
-import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'
 import type { Infer } from '../../../base/schema.ts'
 import { checkRule } from '../../../edge/rules/check-rule.ts'
-import type { SiteRule } from '../../../edge/rules/site-rule.ts'
 import { withSource } from '../../../resolver/replica/zone-sources.ts'
 import { copySource, openCopy } from '../../../resolver/transfer/copied-zone.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
 import { createUnavailableZone, type Zone } from '../../../resolver/zone/zone.ts'
 import type { BaseHost } from '../../../services/host.ts'
 import { type Offer, partnerApi, type ZoneCopy } from '../../../services/partners/api.ts'
+import type { savedContact } from '../../../services/partners/copy-files.ts'
+import type { MirroredSite } from '../../../services/partners/mirror-table.ts'
 import { callPartner, type PartnerWire } from '../../../services/partners/partner-wire.ts'
 import { isInForce } from '../../../services/rules/api.ts'
 import type { HeldCopies } from './held-copies.ts'
-
-export const savedContact = v.object({
-  heardAt: v.optional(v.number()),
-  downSinceAt: v.optional(v.number()),
-  /** Whether the owner's webhook was last told that the owner is down. */
-  isReported: v.optional(v.boolean()),
-})
 
 type Contact = { -readonly [Key in keyof Infer<typeof savedContact>]: Infer<typeof savedContact>[Key] }
 
@@ -34,12 +27,6 @@ export interface MirrorOptions {
   readonly wire: PartnerWire
   readonly isOverTraffic: () => boolean
   readonly onChange: () => void
-}
-
-export interface MirroredSite {
-  readonly name: string
-  readonly root: string
-  readonly rules: readonly SiteRule[]
 }
 
 /** Two offers may be late. With the probe and the TTL of 30 s, the owner's addresses are gone within a minute. */

@@ -6,13 +6,19 @@ import type { StateFile } from '../../../base/io/state-file.ts'
 import type { Infer } from '../../../base/schema.ts'
 import { isWithinDomain } from '../../../base/text/within-domain.ts'
 import type { BaseHost } from '../../../services/host.ts'
+import {
+  type savedContact,
+  type savedCopies,
+  sitesFile,
+  zonesFile,
+} from '../../../services/partners/copy-files.ts'
 import { MirrorTable } from '../../../services/partners/mirror-table.ts'
 import type { PartnerWire } from '../../../services/partners/partner-wire.ts'
 import type { Partnerships } from '../../../services/partners/partnerships.ts'
 import type { CopyStore } from './copy-store.ts'
-import { HeldCopies, type HeldZone, restoreZone, savedCopies, savedZone } from './held-copies.ts'
+import { HeldCopies, type HeldZone, restoreZone } from './held-copies.ts'
 import type { HostedTraffic } from './hosted-traffic.ts'
-import { Mirror, savedContact } from './mirror.ts'
+import { Mirror } from './mirror.ts'
 import { type AlarmOptions, OwnerAlarms } from './owner-alarms.ts'
 
 export interface MirrorsOptions extends AlarmOptions {
@@ -28,12 +34,6 @@ interface Restored {
   readonly zones: readonly HeldZone[]
   readonly contact: Infer<typeof savedContact>
 }
-
-export const sitesFile = v.object({
-  version: v.literal(1),
-  owners: v.array(v.tuple([v.string(), savedCopies, savedContact])),
-})
-export const zonesFile = v.object({ version: v.literal(1), zones: v.array(v.tuple([v.string(), savedZone])) })
 
 const overlap = (domain: string, other: string): boolean =>
   other !== '' && (isWithinDomain(domain, other) || isWithinDomain(other, domain))

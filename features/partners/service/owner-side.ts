@@ -17,6 +17,7 @@ import {
   type Withdrawal,
 } from '../../../services/partners/api.ts'
 import { holdersItem } from '../../../services/partners/backups/recovery-key.ts'
+import { itemKey } from '../../../services/partners/copy-notes.ts'
 import { isInvitation, PartnerKey } from '../../../services/partners/partner-key.ts'
 import { askAny, callPartner } from '../../../services/partners/partner-wire.ts'
 import type { Owned } from '../../../services/partners/partnerships.ts'
@@ -28,7 +29,6 @@ import { findMovedHost } from './find-moved-host.ts'
 import { isAnswering, type Link } from './link.ts'
 import { Planner } from './mirror-plan.ts'
 import { nameServerOf, RegistrarAdvice } from './registrar-advice.ts'
-import { itemKey } from './sent-copies.ts'
 
 export interface OwnerSideOptions extends Omit<FeedOptions, 'planner'> {
   /** Whether this edge acts for its team. */

@@ -7,40 +7,25 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { chunksOf } from '../../../edge/semantics/body.ts'
-import { type CallerCheck, serve } from '../../../edge/serve-route.ts'
-import type { BaseHost, Host } from '../../../services/host.ts'
-import {
-  type Epoch,
-  outagePrefix,
-  type Partner,
-  type PartnerEdge,
-  partnerApi,
-  partnerLimits,
-} from '../../../services/partners/api.ts'
-import { newestEpochs, ownTeam, storedEpochs } from '../../../services/partners/epochs/epochs.ts'
-import { reviewEpoch, type Server } from '../../../services/partners/epochs/own-epoch.ts'
+import { serve } from '../../../edge/serve-route.ts'
+import type { BaseHost } from '../../../services/host.ts'
+import { outagePrefix, type Partner, type PartnerEdge, partnerApi } from '../../../services/partners/api.ts'
 import { askAny, callPartner, type PartnerWire } from '../../../services/partners/partner-wire.ts'
-import { Partnerships } from '../../../services/partners/partnerships.ts'
+import type { Partnerships } from '../../../services/partners/partnerships.ts'
+import type { PartnerCallers, Standby } from '../../../services/partners/standby.ts'
 import { type BackupParts, Backups } from './backups/backups.ts'
 import { HostSide, type HostSideOptions } from './host-side.ts'
 import { OwnerSide, type OwnerSideOptions } from './owner-side.ts'
 
-export type PartnersOptions = Pick<OwnerSideOptions, 'host' | 'own' | 'store' | 'wire'> &
+export type PartnersOptions = Pick<OwnerSideOptions, 'host' | 'partnerships' | 'own' | 'store' | 'wire'> &
   Pick<HostSideOptions, 'tell'> & { readonly backups?: BackupParts | undefined }
-
-export interface PartnerCallers {
-  readonly administrators: CallerCheck<'member', string>
-  readonly publishers: Host['publishers']
-  /** Returns the key authorizations of this network's own orders for a host. */
-  readonly challengesOf: (host: string) => Promise<readonly string[]>
-}
 
 /** A lagging copy or a first certificate usually takes less. */
 const problemAfterMs = 45_000
 const challengeMs = 2000
 const challengesMax = 16
 
-export class Partners {
+export class Partners implements Standby {
   readonly hosting: HostSide
   readonly owning: OwnerSide
   readonly #host: BaseHost
@@ -52,8 +37,8 @@ export class Partners {
   /** By partnership and subject. */
   #troubledSince = new Map<string, number>()
 
-  private constructor(options: PartnersOptions, partnerships: Partnerships, hosting: HostSide) {
-    const { host } = options
+  private constructor(options: PartnersOptions, hosting: HostSide) {
+    const { host, partnerships } = options
     this.#host = host
     this.#own = options.own
     this.#wire = options.wire
@@ -61,7 +46,6 @@ export class Partners {
     this.hosting = hosting
     this.owning = new OwnerSide({
       ...options,
-      partnerships,
       ownerEdges: () => hosting.ownerEdges(),
       isInCharge: () => isInCharge(host),
       sendsState: owned => this.#backups?.isStalled(owned) === false,
@@ -71,7 +55,6 @@ export class Partners {
       new Backups({
         ...options,
         ...options.backups,
-        partnerships,
         isInCharge: () => isInCharge(host),
         isReady: options.own.isReady,
         offerOf: id => hosting.offerOf(id),
@@ -81,14 +64,13 @@ export class Partners {
   }
 
   static async open(options: PartnersOptions): Promise<Partners> {
-    const { host } = options
-    const partnerships = await Partnerships.open(host)
+    const { host, partnerships } = options
     for (const [id, date] of Object.entries(options.backups?.restoredFrom ?? {})) {
       const oldest = Math.min(date, ...partnerships.list(id, 'restored from').map(Number))
       await partnerships.setList(id, 'restored from', [`${oldest}`]).catch(withoutFault)
     }
-    const hosting = await HostSide.open({ ...options, partnerships, isInCharge: () => isInCharge(host) })
-    return new Partners(options, partnerships, hosting)
+    const hosting = await HostSide.open({ ...options, isInCharge: () => isInCharge(host) })
+    return new Partners(options, hosting)
   }
 
   get hasOutdatedPartner(): boolean {
@@ -115,20 +97,6 @@ export class Partners {
     return this.#asking.join(host, async () =>
       (await Promise.all(this.owning.edgesFor(host).map(askOne))).flat(),
     )
-  }
-
-  /** Returns what the hosts of this team say of its edges, unverified. `own` is the key of this edge. */
-  async askForEpochs(own: string, timeoutMs: number): Promise<Epoch[]> {
-    const keys = new Set([own, ...this.#host.peers.registered().map(({ peerKey }) => peerKey)])
-    const call = { body: { peerKeys: [...keys].slice(0, partnerLimits.edgesMax) }, timeoutMs }
-    const answers = this.owning
-      .hostEdges()
-      .map(edge => callPartner(this.#wire, edge, partnerApi.epochs, call).catch(withoutFault))
-    return (await Promise.all(answers)).flatMap(answer => answer?.epochs ?? [])
-  }
-
-  reviewEpoch(server: Server, heard: readonly Epoch[]): Promise<void> {
-    return reviewEpoch(server, this.#host, this.#partnerships, heard)
   }
 
   routes({ administrators, publishers, challengesOf }: PartnerCallers): Routes {
@@ -175,11 +143,6 @@ export class Partners {
       ...serve(partnerApi.offeredBlock, async ({ params, query }) =>
         chunksOf(await owning.offeredBlock(params.site, parseCid(params.cid), query.note)),
       ),
-      ...serve(partnerApi.epochs, ({ body: { peerKeys } }) => {
-        const teams = [ownTeam, ...partnerships.hosted().map(({ id }) => id)]
-        const stored = teams.flatMap(id => storedEpochs(partnerships, id))
-        return { epochs: newestEpochs(stored.filter(({ peerKey }) => peerKeys.includes(peerKey))) }
-      }),
       ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
       ...serve(partnerApi.challenges, async ({ params: { host } }) => {
         return { challenges: this.isMirrored(host) ? (await challengesOf(host)).slice(0, challengesMax) : [] }

@@ -4,6 +4,7 @@
 // note with a version above the stored one was written after the backup.
 
 import type { PartnerItem } from '../../../services/partners/api.ts'
+import { itemKey, itemsIn, type Noted, openNote } from '../../../services/partners/copy-notes.ts'
 import type { PartnerKey } from '../../../services/partners/partner-key.ts'
 import type { Partnerships, Sent } from '../../../services/partners/partnerships.ts'
 import type { Link } from './link.ts'
@@ -23,28 +24,8 @@ interface SentCopiesOptions {
   readonly links: () => readonly Link[]
 }
 
-interface Noted {
-  readonly note: string
-}
-
-export const itemKey = ({ kind, name }: PartnerItem): string => `${kind} ${name}`
-
 /** A zone that follows a primary server catches up there after a restore, so all its versions count as one. */
 export const contentOfZone = ({ log }: OwnZone): string => (log.settings.primary ? 'secondary' : log.digest)
-
-export function itemsIn(holdings: Link['holdings']) {
-  const { zones = [], sites = [] } = holdings ?? {}
-  return [
-    ...zones.map(({ name, held }) => ({ kind: 'zone' as const, name, held })),
-    ...sites.map(({ name, held }) => ({ kind: 'site' as const, name, held })),
-  ]
-}
-
-/** Returns undefined unless this team has written the note. */
-export function openNote(key: PartnerKey, item: PartnerItem, { note }: Noted): Sent | undefined {
-  const text = key.open(`note ${itemKey(item)}`, note)
-  return text === undefined ? undefined : JSON.parse(text)
-}
 
 export class SentCopies {
   readonly #options: SentCopiesOptions

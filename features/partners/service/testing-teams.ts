@@ -33,6 +33,7 @@ import {
   type PartnerWire,
   type WireRequest,
 } from '../../../services/partners/partner-wire.ts'
+import { Partnerships } from '../../../services/partners/partnerships.ts'
 import { TestNetwork } from '../../../services/testing-host.ts'
 import type { BackupParts } from './backups/backups.ts'
 import type { CopyStore } from './copy-store.ts'
@@ -194,6 +195,7 @@ export class Team {
     const tell = async (_: unknown, news: OwnerNews): Promise<boolean> => this.news.push(news) > 0
     this.partners = await Partners.open({
       host,
+      partnerships: await Partnerships.open(host),
       own: this.#own(),
       store: this.store,
       wire: this.wire,

@@ -9,11 +9,12 @@ import { copyZone, createCopySigner } from '../../../resolver/changes/copy-zone.
 import type { OnlineSigner } from '../../../resolver/dnssec/online-signer.ts'
 import type { BaseHost } from '../../../services/host.ts'
 import { type Holdings, partnerApi, type ZoneCopy } from '../../../services/partners/api.ts'
+import { itemKey } from '../../../services/partners/copy-notes.ts'
 import type { PartnerKey } from '../../../services/partners/partner-key.ts'
 import { callPartner, type PartnerWire } from '../../../services/partners/partner-wire.ts'
 import type { Link } from './link.ts'
 import type { OwnZone, Plan, PlannedZone } from './mirror-plan.ts'
-import { contentOfZone, itemKey, type SentCopies } from './sent-copies.ts'
+import { contentOfZone, type SentCopies } from './sent-copies.ts'
 
 interface ZoneSenderOptions {
   readonly host: Pick<BaseHost, 'clock' | 'date'>

@@ -2,8 +2,10 @@
 // identity, so those who keep it for the team cannot make up a higher one.
 
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
+import { serve } from '../../../edge/serve-route.ts'
 import { createVerify, type Sign } from '../../../overlay/signature.ts'
-import { type Epoch, partnerLimits } from '../api.ts'
+import { type Epoch, partnerApi, partnerLimits } from '../api.ts'
 import type { Partnerships } from '../partnerships.ts'
 
 /** The header field in which an owner states the highest epoch of its team. */
@@ -41,4 +43,13 @@ export async function storeEpochs(
   const content = JSON.stringify(newestEpochs([...stored, ...added]).slice(0, partnerLimits.edgesMax))
   if (content !== JSON.stringify(stored))
     await partnerships.put({ type: 'sent', id, item: 'epochs', content })
+}
+
+/** Tells anybody the epochs of this team, and of the teams that have copies here. */
+export function epochRoute(partnerships: Partnerships): Routes {
+  return serve(partnerApi.epochs, ({ body: { peerKeys } }) => {
+    const teams = [ownTeam, ...partnerships.hosted().map(({ id }) => id)]
+    const stored = teams.flatMap(id => storedEpochs(partnerships, id))
+    return { epochs: newestEpochs(stored.filter(({ peerKey }) => peerKeys.includes(peerKey))) }
+  })
 }

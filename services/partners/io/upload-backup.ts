@@ -2,12 +2,12 @@
 
 import { stat } from 'node:fs/promises'
 import { withoutFault } from '../../../base/fault.ts'
-import { partOf, sha256Of } from '../../../features/partners/service/io/stored-backups.ts'
 import { type PartnerEdge, partnerApi, partnerLimits } from '../api.ts'
 import { genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned } from '../partnerships.ts'
+import { partOf, sha256Of } from './backup-files.ts'
 
 /** After the last part, the host flushes and hashes the whole file. */
 const timeoutMs = 300_000

@@ -21,9 +21,7 @@ import { formerHoldersItem, holdersItem } from '../../../../services/partners/ba
 import { PartnerKey } from '../../../../services/partners/partner-key.ts'
 import { callPartner, type PartnerWire } from '../../../../services/partners/partner-wire.ts'
 import type { Owned, Partnerships } from '../../../../services/partners/partnerships.ts'
-
-/** Makes a backup, and stores it at the host of a partnership. Returns why that has failed. */
-export type BackUp = (id: string, signal: AbortSignal) => Promise<string | undefined>
+import type { BackUp } from '../../../../services/partners/standby.ts'
 
 export interface ScheduleOptions {
   readonly host: BaseHost

@@ -13,9 +13,10 @@ import {
   recoveryKeyOf,
 } from '../../../../services/partners/backups/recovery-key.ts'
 import type { Hosted, Owned } from '../../../../services/partners/partnerships.ts'
+import type { BackUp } from '../../../../services/partners/standby.ts'
 import type { StoredBackups } from '../io/stored-backups.ts'
 import { callersBy, writers } from '../routes-for-owners.ts'
-import { type BackUp, BackupSchedule, type ScheduleOptions, summaryOf } from './backup-schedule.ts'
+import { BackupSchedule, type ScheduleOptions, summaryOf } from './backup-schedule.ts'
 import { KeyReplacement } from './key-replacement.ts'
 import { StateSender } from './state-sender.ts'
 

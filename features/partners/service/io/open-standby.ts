@@ -1,4 +1,4 @@
-// Connects the partners of a private network (services/partners/) to the edge's domains, rules, store and webhooks.
+// Connects the partners of a private network to the edge's domains, rules, store and webhooks.
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { withoutFault } from '../../../../base/fault.ts'
@@ -7,57 +7,35 @@ import { createHttpClient } from '../../../../base/io/http-client.ts'
 import { inSlice } from '../../../../base/io/yield.ts'
 import { memoize } from '../../../../base/memoize.ts'
 import { parseCid } from '../../../../content/dag/cid.ts'
-import { watchEpoch } from '../../../../daemon/partners/watch-epoch.ts'
 import { noSite } from '../../../../registry-contract/names/domain-claims.ts'
 import { claimsTo } from '../../../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../../../resolver/replica/zone-sources.ts'
 import { nameText, parseName } from '../../../../resolver/wire/name.ts'
 import { outsideFiles, stateSourceOf } from '../../../../services/backups/io/state-source.ts'
-import type { ContentPart } from '../../../../services/content/content-part.ts'
 import { hostText } from '../../../../services/domains/confirm-claims.ts'
-import type { DomainZones } from '../../../../services/domains/domain-zones.ts'
-import type { Domains } from '../../../../services/domains/domains.ts'
 import type { BaseHost } from '../../../../services/host.ts'
-import type { Network } from '../../../../services/live-network.ts'
 import { callReceiver } from '../../../../services/notifications/io/call-receiver.ts'
 import { webhookRequest } from '../../../../services/notifications/webhook-request.ts'
 import { readEpochState } from '../../../../services/partners/epochs/epoch-file.ts'
-import { openWire } from '../../../../services/partners/io/open-wire.ts'
 import { partnerAddresses } from '../../../../services/partners/io/partner-addresses.ts'
-import type { RuleStore } from '../../../../services/rules/rules.ts'
-import type { BackUp } from '../backups/backup-schedule.ts'
+import type { StandbyParts } from '../../../../services/partners/standby.ts'
 import type { HostSideOptions } from '../host-side.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import { Partners } from '../partners.ts'
 import { storeForCopies } from './store-for-copies.ts'
 import { StoredBackups } from './stored-backups.ts'
 
-interface Parts {
-  readonly network: Network
-  readonly content: ContentPart
-  readonly domains: Domains
-  readonly domainZones: DomainZones
-  readonly siteRules: RuleStore
-  readonly backUp: BackupCommand | undefined
-}
-
-export interface BackupCommand {
-  readonly run: BackUp
-  /** The settings file that it saves. */
-  readonly config: string | undefined
-}
-
 /** How long the answer of a parent zone stands in for the claim monitor, which reads it a moment later. */
 const lookedUpMs = 60_000
 
-/** Call it before the exchange of statements starts. */
-export async function openPartners(host: BaseHost, parts: Parts): Promise<Partners> {
-  const { network, content, backUp } = parts
+export async function openStandby(host: BaseHost, parts: StandbyParts): Promise<Partners> {
+  const { partnerships, wire, network, content, backUp } = parts
   const partners = await Partners.open({
     host,
+    partnerships,
     own: ownContent(host, parts),
     store: storeForCopies(network, content),
-    wire: openWire(host),
+    wire,
     tell: tellOwner(host),
     backups: backUp && {
       backUp: backUp.run,
@@ -71,7 +49,6 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
       newSeed: () => randomBytes(32).toString('hex'),
     },
   })
-  await watchEpoch(host, partners)
   const { table } = partners.hosting
   network.addReferences(() => table.roots)
   table.onRoots(() => network.changed())
@@ -82,7 +59,7 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
 
 function ownContent(
   host: BaseHost,
-  { network, content, domains, domainZones, siteRules }: Parts,
+  { network, content, domains, domainZones, siteRules }: StandbyParts,
 ): OwnContent {
   const zones = memoize(
     () => domainZones.zones(),

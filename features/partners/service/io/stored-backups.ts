@@ -1,7 +1,6 @@
 // The backups and the state of one owner at an edge of its host. Each is an encrypted file, whose name is its label.
 
-import { createHash } from 'node:crypto'
-import { createReadStream, type Stats } from 'node:fs'
+import type { Stats } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { sizeText } from '../../../../base/bytes.ts'
@@ -10,9 +9,8 @@ import { isSystemError, makeFolder, renameWhole, unlessMissing, unwritten } from
 import { spareBytes } from '../../../../content/io/disk-space.ts'
 import { type BackupLabel, partnerLimits } from '../../../../services/partners/api.ts'
 import { labelText, newestFirst } from '../../../../services/partners/backups/backup-label.ts'
+import { backupsFolder, partOf, sha256Of } from '../../../../services/partners/io/backup-files.ts'
 import { dayOf } from '../../../../services/usage/api/usage.ts'
-
-export const backupsFolder = 'partner-backups'
 
 interface Part {
   readonly label: BackupLabel
@@ -53,19 +51,6 @@ async function addPart(draft: string, file: string, { label, offset, part }: Par
 async function keepOnly(folder: string, kept: readonly BackupLabel[]): Promise<void> {
   for (const name of await fs.readdir(folder))
     if (!kept.map(nameOf).includes(name)) await fs.rm(join(folder, name), { force: true })
-}
-
-export async function sha256Of(file: string): Promise<string> {
-  const hash = createHash('sha256')
-  for await (const part of createReadStream(file)) hash.update(part)
-  return hash.digest('hex')
-}
-
-/** Returns the part of a backup that begins at `offset`, in base64. */
-export async function partOf(file: string, offset: number): Promise<string> {
-  await using handle = await fs.open(file)
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(partnerLimits.partBytes), { position: offset })
-  return buffer.toString('base64', 0, bytesRead)
 }
 
 export class StoredBackups {
