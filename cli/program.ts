@@ -4,16 +4,14 @@ import { Argument } from 'commander'
 import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
+import { addFeatures } from './program/feature-commands.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHelp } from './program/help.ts'
-import { addHosting } from './program/hosting.ts'
-import { addIpfs } from './program/ipfs.ts'
 import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addFaucet, addNetworks } from './program/networks.ts'
 import { example } from './program/options.ts'
-import { addPartners } from './program/partners.ts'
 import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing, addReceipts } from './program/publish.ts'
@@ -28,7 +26,7 @@ export const program = rootCommand()
 
 program.commandsGroup('Networks:')
 addNetworks(program)
-addPartners(program)
+addFeatures('networks', program)
 
 program.commandsGroup('Servers:')
 addEdge(program)
@@ -39,13 +37,14 @@ program.commandsGroup('Sites:')
 addPublishing(program)
 addProxy(program)
 addRules(program)
-addIpfs(program)
+addFeatures('sites', program)
 
 program.commandsGroup('Functions of a site:')
 addFunctions(program)
+addFeatures('functions', program)
 
 program.commandsGroup('Applications and services:')
-addHosting(program)
+addFeatures('applications', program)
 addServices(program)
 addDiscovery(program)
 
@@ -65,6 +64,7 @@ addNames(program)
 addTeams(program)
 addWallet(program)
 addPayments(program)
+addFeatures('openNetworks', program)
 addReceipts(program)
 addFaucet(program)
 addGoverning(program)

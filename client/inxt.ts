@@ -3,25 +3,8 @@
 
 import type { EdgeReport } from './edges/status.ts'
 import { explainOldNode } from './io/old-node.ts'
+import { lazy, renewed } from './lazy-function.ts'
 import type { Network } from './network/network-profile.ts'
-
-/** Loads a function at its first call, because wallets, projects and the encrypted channel are slow to load. */
-function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
-  const call = async (...given: unknown[]) =>
-    ((await load())[name] as (...all: unknown[]) => unknown)(...(await Promise.all(given.map(renewed))))
-  return ((...given: unknown[]) => call(...given).catch(explainOldNode)) as Module[Name]
-}
-
-/** Refreshes the edge list of a private network, or of a request's network. Returns other arguments unchanged. */
-async function renewed<T>(argument: T): Promise<T> {
-  const network = ((argument as { network?: unknown } | undefined)?.network ?? argument) as
-    | Network
-    | undefined
-  if (network?.addresses?.builtIn === undefined || typeof network.rpc !== 'string') return argument
-  const present = await (await import('./io/follow-network.ts')).renewNetwork(network, network.addresses)
-  if (present === network) return argument
-  return (network === argument ? present : { ...argument, network: present }) as T
-}
 
 // ## Networks and signers
 
@@ -94,30 +77,6 @@ export type { HealthRequest } from './health/read-health.ts'
 export type { NotificationRequest, NotificationState } from './notifications/notifications.ts'
 export type { ExplainRequest, Explanation } from './selection/explain-answer.ts'
 
-// ## Partners
-
-const partners = () => import('./partners/partners.ts')
-export const invitePartner = lazy(partners, 'invitePartner')
-export const addPartner = lazy(partners, 'addPartner')
-export const listPartners = lazy(partners, 'listPartners')
-export const readRecoveryKey = lazy(partners, 'readRecoveryKey')
-export const setPartnerQuota = lazy(partners, 'setPartnerQuota')
-export const takeFromPartner = lazy(partners, 'takeFromPartner')
-export const removePartner = lazy(partners, 'removePartner')
-export type {
-  AddPartnerRequest,
-  ChangedPartner,
-  InvitePartnerRequest,
-  PartnerInvitation,
-  PartnerQuotaRequest,
-  PartnerRequest,
-  PartnerState,
-  RecoveryKey,
-  RecoveryKeyRequest,
-  TakenCopy,
-  TakeRequest,
-} from './partners/partners.ts'
-
 // ## Versions and names
 
 const versions = () => import('./publish/site-versions.ts')
@@ -165,11 +124,11 @@ export const changeOrigin = lazy(origins, 'changeOrigin')
 export const purgeSite = lazy(purging, 'purgeSite')
 export const makePurgeKey = lazy(purging, 'makePurgeKey')
 export const revokePurgeKeys = lazy(purging, 'revokePurgeKeys')
-export type { FunctionLogLine } from './functions/function-log.ts'
 export type { OriginSettings } from './proxy/origin-settings.ts'
 export type { Purged, PurgeKey, PurgeRequest } from './proxy/purge-site.ts'
 export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
 export type { ExportedRequests, ExportRequest } from './request-log/export-requests.ts'
+export type { FunctionLogLine } from './request-log/function-log.ts'
 export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './request-log/read-requests.ts'
 export type { FollowRequest, RequestLogLine } from './request-log/site-logs.ts'
 export type { CountryEdge, CountryTraffic } from './usage/country-traffic.ts'
@@ -302,29 +261,6 @@ export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
 export type { ListedSecret, SecretRequest, SetSecretsRequest } from './functions/site-secrets.ts'
 
-// ## Applications
-
-const volumes = () => import('./hosting/volume-archives.ts')
-export const listMachines = lazy(() => import('./hosting/machines.ts'), 'listMachines')
-export const readProject = lazy(() => import('./hosting/project.ts'), 'readProject')
-export const deployApplication = lazy(() => import('./hosting/deploy-application.ts'), 'deployApplication')
-export const readApplication = lazy(() => import('./hosting/read-application.ts'), 'readApplication')
-export const scaleApplication = lazy(() => import('./hosting/scale-application.ts'), 'scaleApplication')
-export const controlApplication = lazy(() => import('./hosting/order-services.ts'), 'controlApplication')
-export const runInApplication = lazy(() => import('./hosting/run-command.ts'), 'runInApplication')
-export const exportVolume = lazy(volumes, 'exportVolume')
-export const importVolume = lazy(volumes, 'importVolume')
-export type { ApplicationResponse } from '../services/hosting/api.ts'
-export type { RunningApplication } from './hosting/await-application.ts'
-export type { DeployedApplication, DeployRequest } from './hosting/deploy-application.ts'
-export type { MachineRequest } from './hosting/machine-access.ts'
-export type { MachinesRequest, OfferedMachine } from './hosting/machines.ts'
-export type { ControlRequest, OrderResult } from './hosting/order-services.ts'
-export type { Project } from './hosting/project.ts'
-export type { CommandRequest, CommandResult } from './hosting/run-command.ts'
-export type { ScaleRequest } from './hosting/scale-application.ts'
-export type { VolumeRequest } from './hosting/volume-archives.ts'
-
 // ## Services
 
 export const registerService = lazy(() => import('./discovery/register-service.ts'), 'registerService')
@@ -434,16 +370,6 @@ export type { RollChoices, RollRequest, ZoneKeyList, ZoneKeysRequest } from './z
 export type { PublishedZone, ZoneFileRequest } from './zone-files/publish-zone-file.ts'
 export type { SignedZone, SignZoneRequest } from './zone-files/sign-zone-file.ts'
 
-// ## Sources on IPFS
-
-const following = () => import('./publish/follow-requests.ts')
-export const startFollowing = lazy(following, 'startFollowing')
-export const readFollowing = lazy(following, 'readFollowing')
-export const stopFollowing = lazy(following, 'stopFollowing')
-export const makePinningKey = lazy(following, 'makePinningKey')
-export type { NewPinningKey, SourceRequest, SourceState } from './publish/follow-requests.ts'
-export type { EdgeState, Followed } from './publish/follow-source.ts'
-
 // ## Teams on open networks
 
 const openTeams = () => import('./team/open-team-requests.ts')
@@ -505,5 +431,7 @@ export type { CheckedReceipt } from './publish/receipts.ts'
 // ## Contracts of an open network
 
 export const deployContracts = lazy(() => import('./contracts/deploy-contracts.ts'), 'deployContracts')
+
+export * from '../features/library.ts'
 export type { ContractsPlan, Deployment, DeploymentRequest } from './contracts/deploy-contracts.ts'
 export type { DeploymentTarget } from './contracts/deployment-target.ts'

@@ -9,7 +9,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { copiedRecord } from '../../resolver/transfer/copied-zone.ts'
 import { recordText } from '../../resolver/wire/presentation.ts'
 import type { ZoneCopy } from '../../services/partners/api.ts'
-import { sitesFile, zonesFile } from '../../services/partners/mirrors.ts'
+import { sitesFile, zonesFile } from '../../services/partners/copy-files.ts'
 import { extractSite } from './saved-sites.ts'
 import type { SavedItem, UnpackedBackup } from './unpacked-backup.ts'
 

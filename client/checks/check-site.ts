@@ -11,7 +11,7 @@ import { neverExpires, renewalMs } from '../../registry-contract/names/name-expi
 import { targetKinds } from '../../services/health/api/health.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
-import { liveVersion } from '../publish/follow-source.ts'
+import { liveVersion } from '../publish/live-version.ts'
 import { followsText } from '../publish/point-name.ts'
 import { collectReceipts } from '../publish/receipts.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'

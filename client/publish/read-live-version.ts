@@ -9,7 +9,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { liveEdges } from '../edges/status.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
-import { liveVersion } from './follow-source.ts'
+import { liveVersion } from './live-version.ts'
 import { withPrivateRules } from './private-rules.ts'
 import { openChainOf } from './publication-session.ts'
 

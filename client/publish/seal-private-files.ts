@@ -30,6 +30,7 @@ import {
   privateIndexFile,
   privatePathOf,
 } from '../../content/private-files.ts'
+import { applicationFile } from '../../edge/sites/applications.ts'
 import { placeholderOf, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
 import { environmentFile } from '../../edge/sites/environment-file.ts'
 import { FunctionRoutes, optionsFile, placementSchema, workerName } from '../../edge/sites/function-routes.ts'
@@ -40,7 +41,6 @@ import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 import { failurePageName, ruleFiles } from '../../edge/sites/rule-files.ts'
 import { smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { applicationFile } from '../../services/hosting/application.ts'
 import { importComment } from '../proxy/proxy-site.ts'
 import { withOriginSalt } from './origin-salt.ts'
 

@@ -9,7 +9,7 @@ import { hasCertificate, usesLocalAuthority } from '../checks/visit-host.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { RuleFiles } from '../proxy/origin-settings.ts'
-import { liveVersion } from '../publish/follow-source.ts'
+import { liveVersion } from '../publish/live-version.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 interface Site {
@@ -32,7 +32,7 @@ async function checkApplication({ chain, edges, name, contenthash }: Site): Prom
   return callersWarning(name, settings.origins)
 }
 
-/** A forwarded request would skip the rule, so edges refuse it (services/hosting/callers.ts). */
+/** A forwarded request would skip the rule, so edges refuse it (features/containers/service/callers.ts). */
 export function callersWarning(name: string, origins: readonly string[]): string | undefined {
   const own = origins
     .map(one => applicationIn(one))

@@ -4,8 +4,8 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { dirname, join } from 'node:path'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
-import { endContainers, isServed } from '../../services/hosting/privileged/open-runtime.ts'
-import { socketOf, socketsFolderOf } from '../../services/hosting/privileged/places.ts'
+import { endContainers, isServed } from '../../features/containers/service/privileged/open-runtime.ts'
+import { socketOf, socketsFolderOf } from '../../services/io/hosting-places.ts'
 import type { TestbedNetwork } from '../bed/network.ts'
 import { EdgeProcess, planEdge } from '../harness/launcher.ts'
 import { projectRoot, until } from '../harness/processes.ts'
@@ -19,7 +19,7 @@ export interface Servers extends TestbedNetwork {
   restartRuntime(edge: NetworkEdge): Promise<void>
 }
 
-const program = join(projectRoot, 'services', 'hosting', 'privileged', 'main.ts')
+const program = join(projectRoot, 'features/containers/service/privileged/main.ts')
 /** An edge without root looks for its runtime in one place, so each one gets a /run of its own. */
 const withoutRoot = `set -e
 exec 9< "$0"

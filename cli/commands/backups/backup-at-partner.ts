@@ -14,8 +14,8 @@ import { openScratchFolder } from '../../../services/backups/io/scratch-folder.t
 import { type BackupSource, writeBackup } from '../../../services/backups/io/write-backup.ts'
 import { confirmationHint, readOriginal } from '../../../services/chain/restore-mark.ts'
 import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
+import { backupsFolder } from '../../../services/partners/io/backup-files.ts'
 import { openWire } from '../../../services/partners/io/open-wire.ts'
-import { backupsFolder } from '../../../services/partners/io/stored-backups.ts'
 import { uploadBackup } from '../../../services/partners/io/upload-backup.ts'
 import { partnersWithKey } from './saved-partners.ts'
 

@@ -13,8 +13,8 @@ import type { ScratchFolder } from '../../../services/backups/io/scratch-folder.
 import type { TeamState } from '../../../services/backups/state-changes.ts'
 import { type BackupLabel, partnerApi, partnerLimits } from '../../../services/partners/api.ts'
 import { genuineLabels, genuineState, newestFirst } from '../../../services/partners/backups/backup-label.ts'
+import { sha256Of } from '../../../services/partners/io/backup-files.ts'
 import { partsOf, stateAtEdge } from '../../../services/partners/io/download-parts.ts'
-import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
 import { printWarning } from '../../terminal.ts'
 

@@ -17,8 +17,7 @@ import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { isStream, readArchive } from '../../../services/backups/io/archive.ts'
 import { readSchedule, writeSchedule } from '../../../services/backups/io/schedule.ts'
 import { readOriginal, writeRestoreMark } from '../../../services/chain/restore-mark.ts'
-import { ownerFile } from '../../../services/hosting/privileged/places.ts'
-import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
+import { ownerFile } from '../../../services/io/hosting-places.ts'
 import { type GivenAddresses, givenAddresses } from '../../../services/recovery/io/fit-settings.ts'
 import { Stage } from '../../../services/recovery/io/stage.ts'
 import {
@@ -31,9 +30,9 @@ import { readPassphrase } from '../../passphrase-prompt.ts'
 import { isAttended } from '../../standard-streams.ts'
 import { printWarning } from '../../terminal.ts'
 import { type DerivedSettings, deriveSettings, memberIn } from '../edge/derive-settings.ts'
-import { installHostingPackages } from '../edge/hosting-service.ts'
 import { installSandbox } from '../edge/install-engine.ts'
 import { writeServerFiles } from '../edge/server-files.ts'
+import { eachPart } from '../edge/server-parts.ts'
 import { readSettingsFile, usualConfig, writeSettings } from '../edge/settings-file.ts'
 import type { ServicePaths } from '../edge/systemd-service.ts'
 import { publicCommand, scheduleCommand } from './backup-timer.ts'
@@ -143,10 +142,7 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
         return installedFormat()
       })
       await confirmMissingEngine(missingEngine)
-      if (volumes.length > 0) {
-        if (isServiceFolder(data)) await installHostingPackages()
-        await requireVolumeTools()
-      }
+      if (volumes.length > 0) await eachPart(part => part.prepareVolumes?.(isServiceFolder(data)))
       return { ...original, address }
     },
     async readdress(unpacked, text, settings) {

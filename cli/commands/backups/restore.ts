@@ -26,17 +26,18 @@ import { openChainFor } from '../../open-chain.ts'
 import { promptSecret } from '../../passphrase-prompt.ts'
 import { isAttended, markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
-import {
-  installHostingPackages,
-  installHostingService,
-  settleRestored,
-  usesPodman,
-} from '../edge/hosting-service.ts'
 import { installSandbox } from '../edge/install-engine.ts'
 import { disableUnits } from '../edge/remove-service.ts'
 import { rememberNetwork } from '../edge/server-files.ts'
+import { eachPart } from '../edge/server-parts.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
-import { prepareService, type ServicePaths, startService } from '../edge/systemd-service.ts'
+import {
+  giveToService,
+  prepareService,
+  rootDropIns,
+  type ServicePaths,
+  startService,
+} from '../edge/systemd-service.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { installBackupTimer } from './backup-timer.ts'
 import { downloadBackup } from './download-backup.ts'
@@ -200,11 +201,8 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
     await prepareService(restored)
     const { settings } = await readSettingsFile(config)
     await installSandbox(settings)
-    if (usesPodman(settings)) {
-      await installHostingPackages().catch(({ message }: Fault) => printWarning(message))
-      await installHostingService(restored, false)
-    }
-    await settleRestored(restored)
+    await eachPart(part => part.afterRestore?.(restored, settings))
+    if ((await rootDropIns()).length === 0) giveToService(restored)
     const network = await readNetwork(data).catch(withoutFault)
     if (network?.addresses !== undefined)
       await rememberNetwork({ ...network, addresses: network.addresses }, true)

@@ -6,7 +6,6 @@
 
 import { mkdir } from 'node:fs/promises'
 import { isIPv4 } from 'node:net'
-import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
@@ -52,11 +51,11 @@ import { compareClocks } from '../../../services/monitoring/io/compare-clocks.ts
 import { reachabilityApi } from '../../../services/reachability/api.ts'
 import { checkCongestion } from './check-congestion.ts'
 import { checkFirewall } from './check-firewall.ts'
-import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
 import { balanceText, missingText, readEdgeFunds } from './edge-funds.ts'
 import { isLocalAddress, movedHint, ownAddresses } from './own-addresses.ts'
+import { eachPart } from './server-parts.ts'
 
 export interface CheckedEdge {
   readonly settings: Settings
@@ -103,7 +102,7 @@ export class MachineCheck {
       checkAddOns(status),
       ...(await checkCongestion(status)),
       ...(await checkSandbox(settings, status)),
-      await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
+      ...(await eachPart(part => part.checks?.(settings, this.#edge.folder, status))).flat(),
     ]
     // The funds check already explains why DNS omits an edge that has left.
     const hasLeft = this.#isUnbonding || isWithdrawn(this.#edge.folder)

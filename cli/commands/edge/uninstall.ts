@@ -24,9 +24,8 @@ import type { Addresses } from '../../../registry-contract/deployment/contract-a
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isEdgeFile } from '../../../services/backups/data-files.ts'
-import { tenuresIn } from '../../../services/backups/io/volume-parts.ts'
 import { readOriginal } from '../../../services/chain/restore-mark.ts'
-import { ownerFile, runtimeFolderOf, serviceFolder } from '../../../services/hosting/privileged/places.ts'
+import { ownerFile, runtimeFolderOf, serviceFolder, tenuresIn } from '../../../services/io/hosting-places.ts'
 import { askYesOrNo, requireConsent } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { printerFor } from '../../request-for.ts'
@@ -35,10 +34,10 @@ import { createTerminal, printJson, printWarning, resultTerminal } from '../../t
 import { findOriginal, requireNoCopy } from '../backups/find-original.ts'
 import { findRecordChanges, printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
 import { removeOwnEdge } from '../network/remove.ts'
-import { removeHostingService } from './hosting-service.ts'
 import { requireNotSequencer } from './leave.ts'
 import { isServiceOf, removeUnits, removeUser } from './remove-service.ts'
 import { keyFileIn } from './server-files.ts'
+import { eachPart } from './server-parts.ts'
 import { readSettingsFile } from './settings-file.ts'
 
 interface UninstallOptions {
@@ -92,7 +91,7 @@ export async function edgeUninstall(options: UninstallOptions): Promise<void> {
   const units = await terminal.step('the edge has stopped', async () => {
     const paths = isService ? await removeUnits() : []
     await stopProcess(data)
-    await removeHostingService(data)
+    await eachPart(part => part.remove?.(data))
     return paths
   })
   const kept = await terminal.step('its files are deleted', async () => {

@@ -1,6 +1,8 @@
 // Everything that the page can ask for. The page takes the types of inputs and results from here.
 
+import { mergeTables } from '../../../base/merge-tables.ts'
 import type { InferInput } from '../../../base/schema.ts'
+import * as features from '../../../features/operations.ts'
 import { dnssecOperations } from './dnssec.ts'
 import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
@@ -9,7 +11,6 @@ import { keyOperations } from './keys.ts'
 import { memberOperations } from './members.ts'
 import { monitoringOperations } from './monitoring.ts'
 import type { Operation } from './operation.ts'
-import { partnerOperations } from './partners.ts'
 import { ruleOperations } from './rules.ts'
 import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
@@ -26,8 +27,8 @@ export const operations = {
   ...dnssecOperations,
   ...storageOperations,
   ...monitoringOperations,
-  ...partnerOperations,
   ...edgeOperations,
+  ...mergeTables(features),
 } satisfies Record<string, Operation>
 
 export type OperationName = keyof typeof operations

@@ -4,9 +4,6 @@ import * as v from 'valibot'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../../../client/functions/site-secrets.ts'
-import { controlApplication } from '../../../client/hosting/order-services.ts'
-import { readApplication } from '../../../client/hosting/read-application.ts'
-import { scaleApplication } from '../../../client/hosting/scale-application.ts'
 import {
   deleteValue,
   getValue,
@@ -97,18 +94,6 @@ export const siteDataOperations = {
   'value.delete': operation({
     input: { site, key: word },
     run: (input, { request }) => deleteValue({ ...input, ...request }),
-  }),
-  'app.status': operation({
-    input: { site },
-    run: (input, { request }) => readApplication(request.network, input.site),
-  }),
-  'app.restart': operation({
-    input: { site },
-    run: (input, { request }) => controlApplication({ ...input, ...request, action: 'restart' }),
-  }),
-  'app.scale': operation({
-    input: { site, count: number, ifCount: v.optional(number) },
-    run: (input, { request }) => scaleApplication({ ...input, ...request }),
   }),
   'service.list': operation({
     input: { site },

@@ -37,9 +37,9 @@ import {
   type WritePart,
   writeArchive,
 } from './archive.ts'
+import { backupParts } from './feature-backups.ts'
 import { type MissingParts, missingParts, referencedBlocks } from './missing-parts.ts'
 import { openScratchFolder } from './scratch-folder.ts'
-import { addVolumes } from './volume-parts.ts'
 
 /** All paths are absolute. */
 export interface BackupSource {
@@ -195,7 +195,8 @@ async function addAll(
   await copyData(data, join(copies, 'data'), '', room)
   // The copy of a database may name an object that was added after the copy of its list.
   if (hasContent) await addBlocksOf(join(copies, 'data'), data)
-  const volumes = lacksRoot ? [] : await addVolumes(add, data)
+  const addVolumes = lacksRoot ? undefined : backupParts.find(part => part.addVolumes)?.addVolumes
+  const volumes = (await addVolumes?.(add, data)) ?? []
   const missing = await missingParts({
     ...source,
     copies: join(copies, 'data'),

@@ -7,7 +7,7 @@ import { genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned } from '../partnerships.ts'
-import { partOf, sha256Of } from './stored-backups.ts'
+import { partOf, sha256Of } from './backup-files.ts'
 
 /** After the last part, the host flushes and hashes the whole file. */
 const timeoutMs = 300_000

@@ -1,0 +1,5 @@
+// What the features add to the package's exports (client/inxt.ts).
+
+export * from './containers/library.ts'
+export * from './ipfs/library.ts'
+export * from './partners/library.ts'
