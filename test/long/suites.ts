@@ -352,6 +352,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     command: 'test/partners/main.ts',
     usualS: 596,
     covers: [
+      'features/partners',
       'services/partners',
       'daemon/partners',
       'client/partners',
@@ -366,6 +367,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     command: 'test/partners/recovery.ts',
     usualS: 120,
     covers: [
+      'features/partners',
       'services/partners',
       'services/backups',
       'services/recovery',
