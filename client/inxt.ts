@@ -239,7 +239,7 @@ const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
 export type { RestoredDatabase, RestorePoint } from '../services/key-value/api/database-operations.ts'
-export type { ListedObjects } from './functions/site-bucket.ts'
+export type { ListedObjects } from './key-value/site-bucket.ts'
 export type {
   DatabaseRequest,
   DataRequest,
@@ -255,11 +255,11 @@ export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 
 // ## Secrets
 
-const secrets = () => import('./functions/site-secrets.ts')
+const secrets = () => import('./secrets/site-secrets.ts')
 export const listSecrets = lazy(secrets, 'listSecrets')
 export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
-export type { ListedSecret, SecretRequest, SetSecretsRequest } from './functions/site-secrets.ts'
+export type { ListedSecret, SecretRequest, SetSecretsRequest } from './secrets/site-secrets.ts'
 
 // ## Services
 

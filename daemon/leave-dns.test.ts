@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { settingsFrom } from '../config/merge-settings.ts'
-import { backgroundMs } from '../services/functions/process-supervisor.ts'
+import { backgroundMs } from '../features/functions/service/process-supervisor.ts'
 import { handoverMsMax } from './edge.ts'
 import { leaveDns } from './leave-dns.ts'
 

@@ -1,12 +1,11 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
 import { applicationSource } from '../edge/sites/applications.ts'
+import { openFunctions } from '../features/functions/edge.ts'
 import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
 import type { DiscoveryService } from '../services/discovery/discovery.ts'
 import { openTunnelOrigins } from '../services/discovery/io/tunnel-origins.ts'
-import { openFunctions } from '../services/functions/functions.ts'
-import { secretsInStore } from '../services/functions/site-secrets.ts'
 import { openHandover } from '../services/handover/handover.ts'
 import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'
@@ -17,6 +16,7 @@ import { openRequestLog } from '../services/request-log/request-log.ts'
 import { banRoutes } from '../services/rules/ban-routes.ts'
 import { type AddRule, ruleRoutes } from '../services/rules/rule-routes.ts'
 import type { RuleStore } from '../services/rules/rules.ts'
+import { secretsInStore } from '../services/secrets/site-secrets.ts'
 import type { SiteTrust } from '../services/trust/site-trust.ts'
 import { trustRoutes } from '../services/trust/trust-routes.ts'
 

@@ -32,7 +32,7 @@ const workerEntries = [
   'registry-contract/built-in/io/ledger-thread.ts',
   'registry-contract/io/wallet/registration-child.ts',
   'services/io/sqlite/main.ts',
-  'services/functions/io/strip-types-worker.ts',
+  'features/functions/service/io/strip-types-worker.ts',
   'features/containers/service/io/port-forwarder.ts',
   'features/containers/service/privileged/main.ts',
 ].filter(path => existsSync(join(root, /^features\/[^/]+/.exec(path)?.[0] ?? '')))

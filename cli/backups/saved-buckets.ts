@@ -1,14 +1,14 @@
-// The buckets in a backup. Each becomes a folder for `inxt bucket put` (client/functions/bucket-folder.ts).
+// The buckets in a backup. Each becomes a folder for `inxt bucket put` (client/key-value/bucket-folder.ts).
 
 import { hash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type ObjectList, objectListName } from '../../client/functions/bucket-folder.ts'
+import { type ObjectList, objectListName } from '../../client/key-value/bucket-folder.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import { entryOf, objectKey, type StoredObject } from '../../services/functions/objects/object-records.ts'
 import { readRecords } from '../../services/key-value/embedded/value-records.ts'
 import { contentOf, type StoreLog } from '../../services/key-value/leader/store-log.ts'
+import { entryOf, objectKey, type StoredObject } from '../../services/key-value/objects/object-records.ts'
 import type { SavedItem, UnpackedBackup } from './unpacked-backup.ts'
 import { isPlainPath, writeContent } from './write-content.ts'
 

@@ -7,7 +7,7 @@ import { siteArg } from './publish.ts'
 export function addBucket(program: Command): void {
   const bucket = program.command('bucket').description('read and change the objects in the buckets of a site')
   const pathArg = ['<path>', 'name of the bucket, a slash, and the key'] as const
-  const load = () => import('../commands/functions/bucket.ts')
+  const load = () => import('../commands/key-value/bucket.ts')
   const command = (name: string, line: string): Command =>
     example(granting(bucket.command(name)), line).option('--preview', 'use the bucket of the previews', false)
 

@@ -112,7 +112,7 @@ function addSecrets(program: Command): void {
   const yes = ['--yes', 'accept the cost of a new name'] as const
   const preview = ['--preview', 'for previews, which do not get the secrets of the live site', false] as const
   const create = ['--create', 'create the site if it does not exist yet'] as const
-  const load = () => import('../commands/functions/secret.ts')
+  const load = () => import('../commands/secrets/secret.ts')
 
   example(withWallet(onChain(secret.command('set'))), 'inxt secret set API_KEY mysite < key.txt')
     .description('set a secret, which is read from standard input or a prompt and never shown again')

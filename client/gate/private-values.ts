@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { errorCodeOf, readTextFile } from '../../base/io/file.ts'
 import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
-import { parseSecretFile } from '../../services/functions/api/secret-file.ts'
+import { parseSecretFile } from '../../services/secrets/api/secret-file.ts'
 
 export interface PrivateValueOptions {
   /** Folders to search for files with secrets. */

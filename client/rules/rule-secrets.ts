@@ -8,7 +8,7 @@ import type { SiteRequest } from '../operations/site-request.ts'
 import { secretPrefix } from './password-rules.ts'
 
 /** Most rules have no password, and this code takes time to load. */
-const loadSecrets = () => import('../functions/site-secrets.ts')
+const loadSecrets = () => import('../secrets/site-secrets.ts')
 
 /** Returns the names of the secrets that a rule needs. */
 function secretsOf(rule: SiteRule | undefined): string[] {

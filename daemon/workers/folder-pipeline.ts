@@ -3,7 +3,7 @@
 import type { Sites } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { openWorkerFunctions } from '../../services/functions/io/worker-functions.ts'
+import { openWorkerFunctions } from '../../features/functions/service/io/worker-functions.ts'
 import { openThreadCountries } from '../../services/usage/io/country-database.ts'
 import { originRulesOf } from '../standalone/folder-origin-rules.ts'
 import { accessRates } from './access-rates.ts'

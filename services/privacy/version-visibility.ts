@@ -16,7 +16,7 @@ import { settingsFiles } from '../../edge/sites/rule-files.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
-import { optionsBytesMax } from '../functions/options-file.ts'
+import { optionsBytesMax } from '../function-files/options-file.ts'
 import type { SiteFiles } from '../site-files.ts'
 
 export interface VersionSources {

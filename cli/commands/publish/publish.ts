@@ -86,7 +86,7 @@ async function buildAndPublish(
   const generated = 'generated' in site ? site.generated : undefined
   const hasFunctions = generated?.has(optionsFile) || existsSync(join(site.folder, optionsFile))
   if (hasFunctions && !encrypt) {
-    const { tryFunctions } = await import('../../try-functions.ts')
+    const { tryFunctions } = await import('../../../features/functions/commands/try-functions.ts')
     await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
   }
   await new PublishCommand(request, options, terminal).run(startedAt)
@@ -107,7 +107,7 @@ async function mayHaveSecrets(site: PreparedSite): Promise<boolean> {
   const { contenthash, expiresAt } = await readName(chain.reader, chain.addresses, site.name)
   if (contenthash !== '0x') return true
   if (expiresAt === 0) return false
-  const { listSecrets } = await import('../../../client/functions/site-secrets.ts')
+  const { listSecrets } = await import('../../../client/secrets/site-secrets.ts')
   // An API token may lack the right to list them.
   const secrets = await listSecrets({ ...site, site: site.name }).catch(withoutFault)
   return secrets === undefined || secrets.length > 0

@@ -3,7 +3,6 @@
 import * as v from 'valibot'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
-import { deleteSecret, listSecrets, setSecrets } from '../../../client/functions/site-secrets.ts'
 import {
   deleteValue,
   getValue,
@@ -14,6 +13,7 @@ import {
 import { SiteValues } from '../../../client/key-value/site-values.ts'
 import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { requireYes } from '../../../client/operations/signed-request.ts'
+import { deleteSecret, listSecrets, setSecrets } from '../../../client/secrets/site-secrets.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { valueDigest } from '../../../services/key-value/site-keys.ts'
 import { flag, operation, site, text, whole } from './operation.ts'

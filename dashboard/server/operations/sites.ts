@@ -3,7 +3,6 @@
 import * as v from 'valibot'
 import { checkSite } from '../../../client/checks/check-site.ts'
 import { openForChecks } from '../../../client/checks/open-for-checks.ts'
-import { hasFunctions } from '../../../client/functions/has-functions.ts'
 import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
@@ -16,6 +15,7 @@ import {
   revokePurgeKeys,
 } from '../../../client/proxy/purge-site.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-origin.ts'
+import { hasFunctions } from '../../../client/publish/has-functions.ts'
 import { revokePreviewLinks } from '../../../client/publish/preview-link-requests.ts'
 import { readLiveText } from '../../../client/publish/read-live-version.ts'
 import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'

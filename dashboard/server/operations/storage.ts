@@ -20,8 +20,8 @@ import {
 import { requireYes } from '../../../client/operations/signed-request.ts'
 import { migrationsFrom } from '../../../client/project/wrangler-databases.ts'
 import { collect } from '../../../edge/semantics/body.ts'
-import { bucketName } from '../../../services/functions/api/objects.ts'
 import { migrationList } from '../../../services/key-value/api/database-options.ts'
+import { bucketName } from '../../../services/key-value/api/objects.ts'
 import { objectBytesMax } from '../../overviews/action-events.ts'
 import { flag, operation, site, text } from './operation.ts'
 

@@ -1,0 +1,105 @@
+// Functions of a folder that one machine serves, without a network: `inxt dev` and `inxt serve files`.
+
+import type { CID } from 'multiformats/cid'
+import { Fault } from '../../../../base/fault.ts'
+import { realClock } from '../../../../base/io/clock.ts'
+import { noLimitReports } from '../../../../base/limits/limit-monitor.ts'
+import { formatCid } from '../../../../content/dag/cid.ts'
+import type { OriginRules } from '../../../../edge/io/origin/origin-rules.ts'
+import type { FunctionService } from '../../../../services/host.ts'
+import { measureMemory } from '../../../../services/io/free-memory.ts'
+import { localFileOf, openLocalDatabases } from '../../../../services/key-value/io/local-databases.ts'
+import { openSqliteStore } from '../../../../services/key-value/io/sqlite-store.ts'
+import { ReplicatedValues } from '../../../../services/key-value/replicated-values.ts'
+import { ProcessMemory } from '../../../../services/process-memory.ts'
+import { readLocalSecrets } from '../../../../services/secrets/io/local-secrets.ts'
+import { cacheSecrets } from '../../../../services/secrets/site-secrets.ts'
+import { siteFiles } from '../../../../services/site-files.ts'
+import { scheduleStore } from '../schedule-store.ts'
+import { keysOf } from '../site-key-values.ts'
+import type { LogLine } from './function-process.ts'
+import { openLocalObjects } from './local-objects.ts'
+import { FunctionRunner, type FunctionSources } from './run-functions.ts'
+import { functionService } from './share-functions.ts'
+
+const self = 'this'
+/** Interval at which the secrets file is reread. */
+const secretsMs = 1000
+
+/** Keys and values are kept in memory, and databases in a file. What functions print goes to the log. */
+export async function openLocalFunctions(
+  context: Pick<FunctionSources, 'settings' | 'meter' | 'log' | 'stack'> & {
+    readonly onFunctionLog?: (line: LogLine) => void
+    readonly onNotes?: (notes: readonly string[]) => void
+    /** Returns the version that is served. */
+    readonly root: () => string
+    readonly folder: string
+    readonly projectFolder?: string
+    readonly label: string
+    readonly rules: OriginRules
+  },
+  getBlock: (cid: CID) => Promise<Uint8Array | undefined>,
+): Promise<FunctionService> {
+  const { settings, log, stack } = context
+  const warned = new Set<string>()
+  const warnOnce = (what: string): void => {
+    if (!warned.has(what)) log.warn({ what }, 'a file of secrets may be misread')
+    warned.add(what)
+    context.onNotes?.([what])
+  }
+  const siteBytesMax = settings['functions.storeBytesMax']
+  const file = { path: ':memory:', bytesMax: 2 * siteBytesMax, onBroken() {} }
+  const store = await openSqliteStore({ ...file, siteBytesMax, now: Date.now })
+  stack.defer(() => store.close())
+  const values = new ReplicatedValues({
+    store,
+    self,
+    now: Date.now,
+    edgesOf: () => [self],
+    ask: async () => ({}),
+  })
+  const databases = stack.use(
+    openLocalDatabases(
+      localFileOf(context.projectFolder ?? context.folder),
+      context.settings['functions.databaseBytesMax'],
+    ),
+  )
+  const runner = new FunctionRunner({
+    ...context,
+    files: siteFiles(async cid => {
+      const block = await getBlock(cid)
+      if (block !== undefined) return block
+      throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
+    }),
+    memory: new ProcessMemory(realClock, measureMemory),
+    limits: noLimitReports,
+    isPrivateNetwork: true,
+    ownerOf: () => self,
+    tenureOf: label => label,
+    objectsOf: openLocalObjects(context, values),
+    refusesCall: () => 'this server has one site only; a devnet can have several',
+    keysOf: label => keysOf(values, label),
+    secrets: cacheSecrets(() => readLocalSecrets([context.folder, '.'], warnOnce), realClock.now, secretsMs),
+    async codeKeyOf() {
+      throw new Fault('function/failed', 'the code of this folder is encrypted: serve the project instead')
+    },
+    schedules: {
+      ...scheduleStore(values, store, label => label, Date.now),
+      sites: () => [{ label: context.label, rank: 0 }],
+    },
+    databasesOf: () => databases,
+    migrations: 'always',
+    rootOf: context.root,
+    use() {},
+    showsErrors: true,
+    onLog(_, line) {
+      if (context.onFunctionLog) context.onFunctionLog(line)
+      else
+        log[line.level === 'error' ? 'error' : 'info'](
+          { function: line.level, request: line.request, requestId: line.requestId },
+          line.text,
+        )
+    },
+  })
+  return functionService(runner)
+}
