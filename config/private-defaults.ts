@@ -24,7 +24,10 @@ interface Rule {
   readonly shrinks?: true
 }
 
-export const privateRules: { readonly [K in NumberName]?: Rule } = {
+/** The rules for the settings of an absent feature are ignored. */
+export const privateRules: { readonly [K in NumberName]?: Rule } & Readonly<
+  Record<`functions.${string}`, Rule>
+> = {
   'store.bytesMax': {
     text: '60 % of the disk, up to 256 times the memory',
     // The index of blocks is in memory.
@@ -79,7 +82,8 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
 }
 
 export function privateDefaults(machine: MachineSize): Partial<Settings> {
-  const entries = Object.entries(privateRules).map(([name, rule]) => {
+  const known = Object.entries(privateRules).filter(([name]) => name in settingDefinitions)
+  const entries = known.map(([name, rule]) => {
     const { default: general, min, max, unit } = settingDefinitions[name as NumberName]
     const step = unit === 'bytes' ? mib : 1
     const least = rule.shrinks ? min : general

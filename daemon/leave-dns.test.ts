@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { backgroundMs } from '../config/function-settings.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
-import { backgroundMs } from '../features/functions/service/process-supervisor.ts'
 import { handoverMsMax } from './edge.ts'
 import { leaveDns } from './leave-dns.ts'
 

@@ -1,7 +1,6 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
 import { applicationSource } from '../edge/sites/applications.ts'
-import { openFunctions } from '../features/functions/edge.ts'
 import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
 import type { DiscoveryService } from '../services/discovery/discovery.ts'
@@ -10,13 +9,16 @@ import { openHandover } from '../services/handover/handover.ts'
 import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
+import { openSiteData } from '../services/key-value/site-data.ts'
 import { shareFullOrigins } from '../services/proxy/io/share-full-origins.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 import { openRequestLog } from '../services/request-log/request-log.ts'
 import { banRoutes } from '../services/rules/ban-routes.ts'
 import { type AddRule, ruleRoutes } from '../services/rules/rule-routes.ts'
 import type { RuleStore } from '../services/rules/rules.ts'
+import { openSecrets } from '../services/secrets/secrets.ts'
 import { secretsInStore } from '../services/secrets/site-secrets.ts'
+import { openSmokeTest } from '../services/smoke-test/smoke-test-route.ts'
 import type { SiteTrust } from '../services/trust/site-trust.ts'
 import { trustRoutes } from '../services/trust/trust-routes.ts'
 
@@ -43,7 +45,8 @@ export async function openServices(
   const proxy = openProxyService(host, keyValue.homeOf)
   shareFullOrigins(host)
   const tunnelOrigins = openTunnelOrigins(host, discovery.carriers)
-  const functions = await openFunctions(host, keyValue, proxy.proxy?.shieldOf)
+  const secrets = openSecrets(host, keyValue)
+  const siteData = await openSiteData(host, keyValue, secrets)
   const opened: Record<string, Service> = {
     payments,
     discovery,
@@ -51,11 +54,8 @@ export async function openServices(
     trust: trust ? { routes: trustRoutes(host, trust) } : {},
     keyValue,
     tunnelOrigins,
-    functions: {
-      ...functions,
-      decryptRuleFile: (site, ...file) =>
-        functions.privateVersions.ruleFileOf(host.tenures.keyOf(site), ...file),
-    },
+    secrets,
+    siteData,
     handover: await openHandover(host),
     proxy,
     requestLog: openRequestLog(host),
@@ -64,5 +64,11 @@ export async function openServices(
   }
   for (const [name, { load }] of Object.entries(features))
     if (load) opened[name] = await (await load()).open(host, { opened, checks })
+  opened['smokeTest'] = openSmokeTest(host, {
+    functions: combineServices(opened).functions,
+    decryptRuleFile: secrets.decryptRuleFile,
+    targetOf: siteData.targetOf,
+    rereadSecrets: secrets.store.reread,
+  })
   return combineServices(opened)
 }

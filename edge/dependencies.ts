@@ -118,8 +118,6 @@ export type FunctionVersion = Omit<Site, 'sequence' | 'branchLabel'>
 
 /** Programs of sites that answer requests. */
 export interface SiteFunctions {
-  /** Returns content that also has the private files of sites, for the requests of their own functions. */
-  withGuardedFiles?(content: Content): Content
   /** Called once with the pipeline, which answers the requests of functions for files of their site. */
   connect(pipeline: Handler): void
   /**
@@ -130,8 +128,6 @@ export interface SiteFunctions {
     site: FunctionVersion,
     request: { readonly signal: AbortSignal },
   ): FunctionTable | undefined | Promise<FunctionTable | undefined>
-  /** Absent if the functions run elsewhere. */
-  readonly secretsOf?: SecretsOf
   /** `route` is that of the match. Faults function/*; rejects with the reason of the signal. */
   request(site: FunctionVersion, route: string, request: OriginRequest): Promise<OriginAnswer>
 }

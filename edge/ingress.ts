@@ -16,7 +16,7 @@
 
 import type { Meter } from '../base/meter.ts'
 import { joinSteps } from '../base/pipeline.ts'
-import type { Content, Privacy, Routes, SiteFunctions, Sites } from './dependencies.ts'
+import type { Content, Privacy, Routes, SecretsOf, SiteFunctions, Sites } from './dependencies.ts'
 import { cidHosts, labelIn } from './gateway/cid-subdomains.ts'
 import type { GatewayOptions } from './gateway/dags.ts'
 import { gateway } from './gateway/gateway.ts'
@@ -86,6 +86,7 @@ export interface IngressOptions {
   readonly protectedRootOf?: ProtectedRootOf
   /** For sites whose rules name an HTTP origin; without it no origin is contacted. */
   readonly pull?: OriginPull | undefined
+  readonly secretsOf?: SecretsOf | undefined
   /** Without it the files of functions are served as any other. */
   readonly functions?: SiteFunctions | undefined
   /**
@@ -146,7 +147,7 @@ export function createIngress(options: IngressOptions): Handler {
   const isTeam = (): boolean => privacy?.isTeam() === true
   const guard = new AccessGuard(
     {
-      secretsOf: options.functions?.secretsOf,
+      secretsOf: options.secretsOf,
       countryOf,
       isByHash,
       isTeam,

@@ -4,6 +4,7 @@
 import type { Feature } from '../services/feature.ts'
 
 export const features: Readonly<Record<string, Feature>> = {
+  functions: { load: () => import('./functions/edge.ts') },
   containers: { load: () => import('./containers/edge.ts') },
   ipfs: { load: () => import('./ipfs/edge.ts') },
   partners: { standby: () => import('./partners/service/io/open-standby.ts') },

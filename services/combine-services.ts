@@ -6,7 +6,9 @@ import type { Service } from './host.ts'
 
 /** The type makes the compiler demand a line for each new part. */
 const parts: Record<Exclude<keyof Service, 'routes'>, true> = {
+  siteSecrets: true,
   functions: true,
+  smokeTest: true,
   application: true,
   proxy: true,
   requestLog: true,

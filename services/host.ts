@@ -22,10 +22,17 @@ import type { Settings } from '../config/all-settings.ts'
 import type { ObjectLists } from '../content/io/object-lists.ts'
 import type { ReferenceHolders } from '../content/io/reference-holders.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
-import type { Routes, SiteFunctions, Sites } from '../edge/dependencies.ts'
+import type {
+  Content,
+  FunctionVersion,
+  Routes,
+  SecretsOf,
+  SiteFunctions,
+  Sites,
+} from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
-import type { Origin } from '../edge/proxy/origin-messages.ts'
+import type { Origin, OriginAnswer, OriginRequest } from '../edge/proxy/origin-messages.ts'
 import type { OtherEdges, SavedResponses } from '../edge/proxy/other-edges.ts'
 import type { Handler } from '../edge/semantics/message.ts'
 import type { CallerCheck, Permit } from '../edge/serve-route.ts'
@@ -45,6 +52,7 @@ import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
+import type { Program } from './function-files/load-program.ts'
 import type { AcceptClient } from './io/accept-client.ts'
 import type { StoreReplicas } from './monitoring/isolation.ts'
 import type { ProcessMemory } from './process-memory.ts'
@@ -134,7 +142,13 @@ export interface Host extends BaseHost {
 /** What a service adds to an edge. Each route and each other member belongs to one service (combine-services.ts). */
 export interface Service {
   readonly routes?: Routes
+  readonly siteSecrets?: SharedPart & {
+    readonly of: SecretsOf
+    /** Returns content that also has the private files of sites, for their functions and for admitted visitors. */
+    withGuardedFiles(content: Content): Content
+  }
   readonly functions?: FunctionService
+  readonly smokeTest?: Pick<SiteFunctions, 'connect'>
   readonly application?: OpenApplication & SharedPart
   readonly proxy?: OtherEdges & {
     /** Called once with the request pipeline, which serves the edges that use this one as their shield. */
@@ -193,6 +207,15 @@ interface SharedPart {
 }
 
 export interface FunctionService extends SiteFunctions, SharedPart {
+  /** With `isOnlyHere`, the request is not passed on to another edge. */
+  request(
+    site: FunctionVersion,
+    route: string,
+    request: OriginRequest,
+    options?: { readonly isOnlyHere: boolean },
+  ): Promise<OriginAnswer>
+  /** Returns the program of a version, including its private code and options. Faults: function/*. */
+  programOf(version: FunctionVersion): Promise<Program>
   /** Ends all processes after their background work, for which they may need the workers. */
   drain(): Promise<void>
 }

@@ -15,6 +15,8 @@ export interface SiteLogLine {
   readonly requestId?: string
 }
 
+export type LogLine = Omit<SiteLogLine, 'id' | 'at'>
+
 const sitesMax = 1000
 const linesMax = 200
 /** Limit per site, so that logs take at most 64 MB. */

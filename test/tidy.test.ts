@@ -87,12 +87,13 @@ const sharedServices = ['access', 'chain', 'content', 'health', 'io']
 const servicesUsedBy: Record<string, readonly string[]> = {
   backups: ['domains', 'key-value'],
   certificates: ['domains'],
-  functions: ['key-value'],
   monitoring: ['backups', 'domains', 'names', 'usage'],
   partners: ['backups'],
-  privacy: ['functions'],
+  privacy: ['function-files'],
   recovery: ['backups', 'domains', 'partners', 'team'],
+  secrets: ['function-files', 'key-value'],
   selection: ['reputation'],
+  'smoke-test': ['key-value', 'secrets'],
 }
 /** Routes, shared types and their texts, which the services and the folders above them may import. */
 const isApi = (path: string): boolean =>

@@ -4,7 +4,6 @@ import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
-import { thisPlatform } from '../../base/io/platform.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import { importFor } from '../../client/publish/hash-and-upload.ts'
 import { cidOf } from '../../client/publish/point-name.ts'
@@ -12,10 +11,10 @@ import { openChainOf } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { devnetSite } from '../../dashboard/server/devnet-api.ts'
-import { openSandbox, openSandboxIfPossible } from '../../features/functions/service/io/sandbox.ts'
+import * as features from '../../features/runtime.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import type { Terminal } from '../terminal.ts'
-import { printNote } from '../terminal.ts'
+import type { FunctionRuntime } from '../../services/function-runtime.ts'
+import { printNote, type Terminal } from '../terminal.ts'
 import { stalledMs } from './edges.ts'
 
 const sitesFolder = join(import.meta.dirname, '..', '..', 'examples', 'sites')
@@ -57,9 +56,10 @@ export async function publishExamples(network: Network, terminal: Terminal, all:
     }
   }
   await publish(devnetSite)
-  if (!all) return
+  const { requireSandbox }: FunctionRuntime = features
+  if (!all || requireSandbox === undefined) return
   try {
-    await (thisPlatform.hasSandbox ? openSandbox() : openSandboxIfPossible())
+    await requireSandbox()
   } catch (error) {
     if (!isFault(error, 'function/unavailable')) throw error
     printNote(terminal, `no guestbook: ${error.message}. ${error.hint}`)

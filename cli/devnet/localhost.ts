@@ -14,7 +14,7 @@ import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { isLeftOut } from '../../client/checks/named-edges.ts'
 import { edgeReports } from '../../client/edges/status.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
-import { localHostField } from '../../features/functions/service/io/function-requests.ts'
+import { localHostField } from '../../edge/proxy/origin-messages.ts'
 
 export interface LocalSites extends AsyncDisposable {
   readonly port: number

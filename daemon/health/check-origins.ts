@@ -33,10 +33,10 @@ const triedAtOnceMax = 32
 
 export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginParts) {
   const { settings, sites, peers, clock, isPrivateNetwork } = host
-  const { application: openApplication, connectTunnel, functions } = parts.services
+  const { application: openApplication, connectTunnel, siteSecrets } = parts.services
   const servers = {
     ...originServers(host, host.origins, { openApplication, connectTunnel }),
-    secretsOf: functions?.secretsOf,
+    secretsOf: siteSecrets?.of,
   }
   const hostsOf = createHostFinder(parts.domains, settings['edge.suffix'])
   const asked = new LRUCache<string, true>({ max: askedMax, ttl: askedMs })

@@ -46,14 +46,14 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const pull = openOrigins(context, sources.sites.origins, {
     openApplication: services.application,
     connectTunnel: services.connectTunnel,
-    secretsOf: services.functions?.secretsOf,
+    secretsOf: services.siteSecrets?.of,
     tenureOf: label => sources.edge.tenures.keyOf(label),
     otherEdges: services.proxy,
     shared: originState,
   })
   services.proxy?.resume(cache.saved)
   const stored = contentFor(context, content)
-  const served = services.functions?.withGuardedFiles?.(stored) ?? stored
+  const served = services.siteSecrets?.withGuardedFiles(stored) ?? stored
   const protectedRoot: ProtectedRootOf = (label, root) =>
     protectedRootOf(sources.edge.tenures.keyOf(label), root)
   const rules = createRuleCache(served, undefined, protectedRoot)
@@ -91,6 +91,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     httpsRedirect: httpsRedirectOf(settings, host => certificates?.isTrusted(host) ?? false),
     hasPlainDomains: settings['certificates.authority'] === 'local',
     functions: services.functions,
+    secretsOf: services.siteSecrets?.of,
     findTunnelled(host, client) {
       const answer = services.tunnels?.find(host, client)
       const site = answer && services.tunnels?.siteOf(host)
@@ -128,7 +129,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })
-  services.proxy?.connect(ingress)
+  for (const part of [services.proxy, services.smokeTest]) part?.connect(ingress)
   serveApiOverChannel(
     network.overlay.channel,
     settings['edge.address'],
@@ -140,6 +141,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   const collectUsage = receiveTraffic(context, sources, sites, ingress, rules)
   shareContent(group, content, served, variants)
   for (const part of [
+    services.siteSecrets,
     services.functions,
     services.application,
     services.requestLog,
@@ -149,7 +151,6 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
   workers.answerWith(sources.edge.gateway?.before(ingress) ?? ingress)
   group.handle(edgeSetup, () => ({
     ownHosts,
-    hasFunctions: services.functions !== undefined,
     hasApplications: services.application !== undefined,
   }))
   await openPorts(context, sources)

@@ -6,6 +6,7 @@
 import { hash } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
 import { isFault, withoutFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
 import { onReloadSignal } from '../../base/io/shutdown-signal.ts'
@@ -22,10 +23,14 @@ import { createIngress } from '../../edge/ingress.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
-import type { LogLine } from '../../features/functions/service/io/function-process.ts'
-import { openLocalFunctions } from '../../features/functions/service/io/local-functions.ts'
+import * as features from '../../features/runtime.ts'
 import { variantsFrom } from '../../services/content/open-compressed-variants.ts'
 import { storedContent } from '../../services/content/stored-content.ts'
+import type { FunctionRuntime } from '../../services/function-runtime.ts'
+import { readLocalSecrets } from '../../services/secrets/io/local-secrets.ts'
+import { shareSecrets } from '../../services/secrets/io/worker-secrets.ts'
+import { type CachedSecrets, cacheSecrets } from '../../services/secrets/site-secrets.ts'
+import type { LogLine } from '../../services/site-logs.ts'
 import { openCountries } from '../../services/usage/io/country-database.ts'
 import { openOrigins } from '../http/origins.ts'
 import { shareAccessRates } from '../workers/access-rates.ts'
@@ -66,6 +71,9 @@ export interface ServedFolder {
   drain(): Promise<void>
 }
 
+const runtime: FunctionRuntime = features
+/** Interval at which the secrets file is reread. */
+const secretsMs = 1000
 const skippedShown = 20
 const noStartPage = 'the folder has no index.html, so its start page is not found'
 /** Every host name leads to this site. */
@@ -133,23 +141,30 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   }
   const stored = storedContent(store, settings['store.memoryBytesMax'])
   const rules = originRulesOf(settings, options.reachesLocalhost)
-  const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
+  const secrets = localSecrets(options)
+  const secretsOf = (site: string) => secrets.of(site)
+  const functions = await runtime.openLocalFunctions?.(
+    { ...options, rules, secrets, label, root: () => site.root },
+    store.get,
+  )
   const countries = await openCountries({ settings, log, stack })
   const variants = variantsFrom({ settings, meter, log })
   if (workers !== undefined) {
     workers.each(link => link.send(folderVersion, site))
     shareContent(workers, stored, stored.content, variants)
-    for (const part of [functions, countries]) part.share(workers)
+    shareSecrets(workers, secrets)
+    for (const part of [functions, countries]) part?.share(workers)
   }
   const shared = workers && shareOrigins(workers, options)
   const handler = createIngress({
     accessRates: shareAccessRates(workers),
     functions,
+    secretsOf,
     countryOf: countries.awaited,
     suffixes: ['invalid'],
     ownHosts: [],
     sites: { find: () => site, labelOfDomain: () => label },
-    pull: openOrigins(options, rules, { secretsOf: functions.secretsOf, ...(shared && { shared }) }),
+    pull: openOrigins(options, rules, { secretsOf, ...(shared && { shared }) }),
     content: stored.content,
     routes: {},
     meter,
@@ -161,5 +176,15 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     const own = Array.from(files, ([path, { stamp }]) => `${path} ${stamp}`)
     return hash('sha256', [...own, ...sourcesElsewhere.map(fileStamp)].join('\n'))
   }
-  return { handler, root: () => site.root, reload, version, drain: functions.drain }
+  return { handler, root: () => site.root, reload, version, drain: async () => functions?.drain() }
+}
+
+function localSecrets({ folder, log, onNotes }: SiteOptions): CachedSecrets {
+  const warned = new Set<string>()
+  const warnOnce = (what: string): void => {
+    if (!warned.has(what)) log.warn({ what }, 'a file of secrets may be misread')
+    warned.add(what)
+    onNotes?.([what])
+  }
+  return cacheSecrets(() => readLocalSecrets([folder, '.'], warnOnce), realClock.now, secretsMs)
 }

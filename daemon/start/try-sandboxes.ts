@@ -7,18 +7,22 @@ import { startInterval } from '../../base/io/interval.ts'
 import { findProgram } from '../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { tryFunction } from '../../features/functions/service/io/try-function.ts'
+import * as features from '../../features/runtime.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
+import type { FunctionRuntime } from '../../services/function-runtime.ts'
 import type { Problems } from '../../services/health/problems.ts'
 import { tryEngine } from '../../services/key-value/io/try-engine.ts'
 
+const runtime: FunctionRuntime = features
 const repeatMs = 60_000
 
 export async function tryFunctions(settings: Settings): Promise<SelfTestResult> {
   if (settings['functions.run'] === 'off')
     return { works: true, what: 'switched off by functions.run', isUnavailable: true }
+  if (runtime.tryFunction === undefined)
+    return { works: true, what: 'are not part of this program', isUnavailable: true }
   const isRequired = settings['functions.sandbox'] === 'required'
-  return tryFunction(settings).then(
+  return runtime.tryFunction(settings).then(
     () => ({ works: true, what: 'run in a sandbox' }),
     error => ({
       ...resultOf(error, isRequired ? 'do not run' : 'have no sandbox'),

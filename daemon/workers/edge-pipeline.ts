@@ -7,11 +7,9 @@ import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
-import { openWorkerFunctions } from '../../features/functions/service/io/worker-functions.ts'
-import * as features from '../../features/workers.ts'
-import type { OpenApplication } from '../../services/host.ts'
 import { openWorkerLog } from '../../services/request-log/io/worker-log.ts'
 import { protectedRootOf } from '../../services/secrets/guarded-files.ts'
+import { openWorkerSecrets } from '../../services/secrets/io/worker-secrets.ts'
 import { openThreadCountries } from '../../services/usage/io/country-database.ts'
 import { httpsRedirectOf } from '../http/https-redirect.ts'
 import { accessRates } from './access-rates.ts'
@@ -25,18 +23,13 @@ import { openTraffic } from './traffic.ts'
 import { openDecisions } from './version-decisions.ts'
 import { openWorkerContent } from './worker-content.ts'
 import type { WorkerContext } from './worker-context.ts'
+import { parts } from './worker-parts.ts'
 import { edgeSetup } from './worker-setup.ts'
-
-interface WorkerParts {
-  openWorkerApplications?(context: WorkerContext): Promise<OpenApplication>
-}
-
-const parts: WorkerParts = features
 
 export async function openEdgePipeline(context: WorkerContext, askMain: Handler): Promise<Pipeline> {
   const { link, settings, meter } = context
   const suffix = settings['edge.suffix']
-  const { ownHosts, hasFunctions, hasApplications } = await link.call(edgeSetup, undefined)
+  const { ownHosts, hasApplications } = await link.call(edgeSetup, undefined)
   const [hosts, countryOf, stored, openApplication] = await Promise.all([
     HostTable.open(link),
     openThreadCountries(link),
@@ -44,19 +37,20 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     hasApplications ? parts.openWorkerApplications?.(context) : undefined,
   ])
   const shieldOf: OtherEdges['shieldOf'] = async (...question) => origins.otherEdges?.shieldOf(...question)
-  const [decisions, functions] = await Promise.all([
+  const [decisions, { secretsOf, withGuardedFiles }, functions] = await Promise.all([
     openDecisions(link, hosts),
-    hasFunctions ? openWorkerFunctions(context, { countryOf, shieldOf }) : undefined,
+    openWorkerSecrets(link),
+    parts.openWorkerFunctions?.(context, { countryOf, shieldOf }),
   ])
   const { findVersion, mayRun, keepsFiles, accessTo, isServed, challenges, hasCertificate } = decisions
   const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts
   const origins = await openWorkerOrigins(context, {
     isOurs: address => hosts.edgeAddresses.has(address),
-    secretsOf: functions?.secretsOf,
+    secretsOf,
     tenureOf,
     openApplication,
   })
-  const content = functions?.withGuardedFiles(stored.content) ?? stored.content
+  const content = withGuardedFiles(stored.content)
   const versions = new SiteVersions(content, pathBytesPerWorker(workerCount(settings)))
   stored.onDenyListChange(() => versions.clear())
   const hasGateway = settings['gateway.domain'] !== ''
@@ -102,6 +96,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
       ...(settings['gateway.subdomains'] === 'on' && { isServed }),
     },
     functions: functions && { ...functions, connect: () => functions.connect(forFunctions) },
+    secretsOf,
     content,
     protectedRootOf: (label, root) => protectedRootOf(tenureOf(label), root),
     versions,

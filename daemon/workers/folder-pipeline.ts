@@ -3,13 +3,14 @@
 import type { Sites } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { openWorkerFunctions } from '../../features/functions/service/io/worker-functions.ts'
+import { openWorkerSecrets } from '../../services/secrets/io/worker-secrets.ts'
 import { openThreadCountries } from '../../services/usage/io/country-database.ts'
 import { originRulesOf } from '../standalone/folder-origin-rules.ts'
 import { accessRates } from './access-rates.ts'
 import { openWorkerOrigins } from './origins.ts'
 import { openWorkerContent } from './worker-content.ts'
 import type { WorkerContext } from './worker-context.ts'
+import { parts } from './worker-parts.ts'
 import { folderVersion } from './worker-setup.ts'
 
 export async function openFolderPipeline(context: WorkerContext): Promise<Handler> {
@@ -19,11 +20,12 @@ export async function openFolderPipeline(context: WorkerContext): Promise<Handle
     site = version
   })
   const { content, variants } = await openWorkerContent(context)
-  const functions = await openWorkerFunctions(context)
+  const { secretsOf } = await openWorkerSecrets(link)
+  const functions = await parts.openWorkerFunctions?.(context)
   const { pull } = await openWorkerOrigins(context, {
     isOurs: () => false,
     rules: originRulesOf(settings),
-    secretsOf: functions.secretsOf,
+    secretsOf,
   })
   return createIngress({
     suffixes: ['invalid'],
@@ -35,6 +37,7 @@ export async function openFolderPipeline(context: WorkerContext): Promise<Handle
     content,
     variants,
     functions,
+    secretsOf,
     pull,
     meter,
     hstsS: settings['site.hstsS'],

@@ -15,7 +15,6 @@ export interface WorkerData {
 
 export interface EdgeSetup {
   readonly ownHosts: readonly string[]
-  readonly hasFunctions: boolean
   readonly hasApplications: boolean
 }
 

@@ -13,7 +13,7 @@ import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Purge } from '../cache/purge-request.ts'
 import { noHeuristic } from '../cache/response-age.ts'
-import type { Content, SiteFunctions } from '../dependencies.ts'
+import type { Content } from '../dependencies.ts'
 import { createIngress, type IngressOptions } from '../ingress.ts'
 import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.ts'
 import { allocateOriginMemory, OriginState } from '../proxy/origin-state.ts'
@@ -150,12 +150,6 @@ export async function startEdge(t: TestContext, site: TestSite) {
     onBug: error => assert.fail(String(error)),
     ...site.pull,
   })
-  const functions: SiteFunctions = {
-    connect() {},
-    find: () => undefined,
-    request: () => assert.fail(),
-    secretsOf,
-  }
   const rules =
     typeof site.rules === 'object'
       ? packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, checkRule(rule))))
@@ -167,7 +161,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     routes: {},
     meter,
     pull,
-    functions,
+    secretsOf,
     sites: {
       find: () => ({ root: 'root', sequence: 1 }),
       rulesOf: label => (label === 'shop' ? rules : undefined),

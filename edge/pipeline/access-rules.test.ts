@@ -42,7 +42,6 @@ test('a function does not get the password, but an edge that runs it in place of
   const seen: (string | undefined)[] = []
   const functions: SiteFunctions = {
     connect() {},
-    secretsOf: () => ({ values: { USERS: 'shared' } }),
     find: () => ({ match: () => ({ route: '{}' }), answersRest: false }),
     async request(_site, _route, { fields, password }) {
       seen.push(fieldValue(fields, 'authorization'), password)
@@ -56,7 +55,11 @@ test('a function does not get the password, but an edge that runs it in place of
     },
   }
   const access = [{ path: '/*', passwordSecret: 'USERS' }]
-  const { send } = await startEdge(t, { files: {}, access, ingress: { functions } })
+  const { send } = await startEdge(t, {
+    files: {},
+    access,
+    ingress: { functions, secretsOf: () => ({ values: { USERS: 'shared' } }) },
+  })
   assert.equal((await send('/api', basic('ann:shared'))).status, 204)
   assert.deepEqual(seen, [undefined, basic('ann:shared').headers.authorization])
 })

@@ -294,3 +294,9 @@ export function passesOf(fields: readonly Field[], name: string): number {
 function malformed(what: string): Fault {
   return new Fault('bytes/malformed', what, { hint: 'Check the link.' })
 }
+
+/** Marks a request that another edge forwarded, and the response of an edge that runs no functions. */
+export const passedField = 'inxt-functions'
+
+/** Header in which a devnet passes the host that the browser opened (cli/devnet/localhost.ts). */
+export const localHostField = 'inxt-local-host'

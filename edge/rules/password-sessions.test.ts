@@ -145,7 +145,6 @@ test('a file behind a rewrite needs the cookie, also for a function, which never
   const seen: OriginRequest[] = []
   const functions: SiteFunctions = {
     connect() {},
-    secretsOf: () => ({ values: secrets }),
     find: () => ({ answersRest: false, match: ([first]) => (first === 'api' ? { route: '' } : undefined) }),
     async request(_site, _route, request) {
       seen.push(request)
@@ -153,7 +152,10 @@ test('a file behind a rewrite needs the cookie, also for a function, which never
     },
   }
   const files = { 'staff/plan.txt': 'secret', _redirects: '/open /staff/plan.txt 200' }
-  const { send, newCookie, call } = await start(t, { files, ingress: { functions } })
+  const { send, newCookie, call } = await start(t, {
+    files,
+    ingress: { functions, secretsOf: () => ({ values: secrets }) },
+  })
   const headers = { cookie: await newCookie() }
   assert.equal((await send('/open')).status, 401)
   assert.match(`${(await send('/open', { headers })).headers['cache-control']}`, /^private/)

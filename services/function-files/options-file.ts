@@ -2,12 +2,12 @@
 //
 // A site without this file serves `functions/` and `_worker.js` like any other files, as it always did.
 
+import { Cron } from 'croner'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
-import { parseCron } from '../../features/functions/service/cron-schedule.ts'
 import { isEnvName, reservedEnvNames } from '../../registry-contract/signed/site-secret.ts'
 import { type DatabaseBindings, databaseErrors } from '../key-value/api/database-options.ts'
 
@@ -110,6 +110,11 @@ function isObject(value: unknown): value is Record<string, unknown> {
 
 function isFlags(value: unknown): boolean {
   return Array.isArray(value) && value.length <= valuesMax && value.every(one => /^\w{1,100}$/.test(`${one}`))
+}
+
+/** Throws an Error for anything but the five fields of cron. */
+export function parseCron(text: string): Cron {
+  return new Cron(text, { paused: true, timezone: 'UTC', mode: '5-part' })
 }
 
 function cronErrors(crons: unknown): string[] {

@@ -13,7 +13,7 @@ import {
 } from '../../content/private-files.ts'
 import type { Content } from '../../edge/dependencies.ts'
 
-type ListGuarded = (privateRoot: string, signal: AbortSignal) => Promise<readonly PrivateEntry[]>
+export type ListGuarded = (privateRoot: string, signal: AbortSignal) => Promise<readonly PrivateEntry[]>
 
 interface Index {
   readonly guarded: ReadonlyMap<string, PrivateEntry>

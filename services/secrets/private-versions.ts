@@ -13,6 +13,8 @@ import {
   privatePathOf,
 } from '../../content/private-files.ts'
 import { parsePrivateInfo, privateInfoFile } from '../../edge/sites/encrypted-rules.ts'
+import type { FunctionOptions } from '../function-files/options-file.ts'
+import { readOptions } from '../function-files/read-options.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { indexBytesMax, keyOf, mark, protectedRootOf } from './guarded-files.ts'
 
@@ -52,6 +54,13 @@ export class PrivateVersions {
         return found
       },
     }
+  }
+
+  /** Returns undefined for a version without functions. Faults: those of `keyOf` and `readOptions`. */
+  async optionsOf(tenure: string, root: string): Promise<FunctionOptions | undefined> {
+    const options = await readOptions(this.#files, root)
+    if (options?.private === undefined) return options
+    return readOptions(this.codeOf({ tenure, root, keyId: options.private.keyId }), root)
   }
 
   async guardedOf(privateRoot: string, signal: AbortSignal): Promise<readonly PrivateEntry[]> {

@@ -25,21 +25,20 @@ import { serve } from '../../edge/serve-route.ts'
 import { idInPlaceholder } from '../../edge/sites/encrypted-rules.ts'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseNamedPaths, sendAsSmokeTest, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
-import type { FunctionRunner } from '../../features/functions/service/io/run-functions.ts'
-import type { Host } from '../host.ts'
+import type { FunctionService, Host, Service } from '../host.ts'
 import { migrationRuleOf } from '../key-value/api/database-operations.ts'
 import type { MissingMigrations } from '../key-value/api/missing-migrations.ts'
 import { pointBefore } from '../key-value/api/undone-migrations.ts'
 import { applyMigrations, type MigrationTarget } from '../key-value/sql/apply-migrations.ts'
 import { publisherApi, type TriedPage } from '../publish/api/publisher.ts'
 import { requireAdmitted } from '../secrets/secret-routes.ts'
-import type { SiteFiles } from '../site-files.ts'
+import { type SiteFiles, siteFiles } from '../site-files.ts'
 import { renamedStores } from './renamed-stores.ts'
 
 interface SmokeTestSources {
   readonly files: SiteFiles
-  readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'programOf'> &
-    Partial<Pick<FunctionRunner, 'privateVersions'>>
+  readonly functions: Pick<FunctionService, 'find' | 'request' | 'programOf'> | undefined
+  readonly decryptRuleFile?: Service['decryptRuleFile']
   /** Returns the live databases and the log of a site. */
   readonly targetOf: (label: string) => MigrationTarget
   readonly pipeline: () => Handler | undefined
@@ -70,9 +69,21 @@ function outcomeOfFault(error: unknown): TriedPage {
   return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
 }
 
+export function openSmokeTest(host: Host, sources: Omit<SmokeTestSources, 'files' | 'pipeline'>): Service {
+  let handler: Handler | undefined
+  return {
+    smokeTest: { connect: pipeline => (handler = pipeline) },
+    routes: smokeTestRoute(host, {
+      ...sources,
+      files: siteFiles(host.sites.getBlock),
+      pipeline: () => handler,
+    }),
+  }
+}
+
 export function smokeTestRoute(
   host: Host,
-  { files, functions, pipeline, targetOf, rereadSecrets }: SmokeTestSources,
+  { files, functions, decryptRuleFile, pipeline, targetOf, rereadSecrets }: SmokeTestSources,
 ): Routes {
   const { settings, sites, tenures, clock, date } = host
 
@@ -87,7 +98,7 @@ export function smokeTestRoute(
   ): Promise<Response> {
     const fields: Field[] = [['Host', page.host], ...Object.entries(headers), ['X-Forwarded-Proto', 'https']]
     const visit = { method: 'GET', fields, client: standInAddress, signal }
-    const table = await functions.find({ label, root }, visit)
+    const table = await functions?.find({ label, root }, visit)
     const { segments, directory } = parseTarget('GET', page.path)
     const match = table?.match(segments, directory)
     if (match === 'source') return emptyResponse(404, [])
@@ -107,7 +118,7 @@ export function smokeTestRoute(
     }
     const route = typeof match === 'object' ? match.route : '{}'
     const sent = { ...visit, path: page.path, body: undefined, upgrade: undefined }
-    return functions.request({ label, root }, route, sent, { isOnlyHere: true })
+    return functions!.request({ label, root }, route, sent, { isOnlyHere: true })
   }
 
   /** Throws the Faults of functions. */
@@ -135,8 +146,8 @@ export function smokeTestRoute(
     }
   }
 
-  function programOf(label: string, root: string) {
-    return functions.programOf({ label, root }).catch(error => {
+  async function programOf(label: string, root: string) {
+    return functions?.programOf({ label, root }).catch(error => {
       // If the code does not load, the request for the start page reports that.
       if (!isFault(error, 'function/failed')) throw error
     })
@@ -203,7 +214,7 @@ export function smokeTestRoute(
       const bytes = await readFile(one, proxyFileName, proxyFileBytesMax, signal)
       if (idInPlaceholder(bytes) === undefined) return bytes
       // A placeholder guards every page.
-      const opening = functions.privateVersions?.ruleFileOf(tenures.keyOf(label), one, proxyFileName, signal)
+      const opening = decryptRuleFile?.(label, one, proxyFileName, signal)
       return (await opening?.catch(withoutFault)) ?? bytes
     })
     return guardedPages(host.siteRules.of(label), await Promise.all(proxyFiles))(page)

@@ -159,13 +159,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'the first half of the sample projects, built, published unchanged and used in Chromium',
     command: 'test/frameworks/main.ts --shard 1/2',
     usualS: 318,
-    covers: ['client', 'features/functions/service'],
+    covers: ['client', 'features/functions', 'services/secrets'],
   },
   'frameworks-2': {
     summary: 'the second half of the sample projects',
     command: 'test/frameworks/main.ts --shard 2/2',
     usualS: 661,
-    covers: ['client', 'features/functions/service'],
+    covers: ['client', 'features/functions', 'services/secrets'],
   },
   features: {
     summary: 'without each optional feature, the program builds, and publishes and serves a site',
@@ -234,7 +234,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: '30 active sites on one server with 4 GB of memory, and with 1 GB',
     command: 'test/capacity/main.ts',
     usualS: 652,
-    covers: ['features/functions/service', 'services/key-value'],
+    covers: ['features/functions', 'services/secrets', 'services/key-value'],
   },
   volumes: {
     summary: 'PostgreSQL on three servers loses no row in restarts, a partition and updates',
@@ -432,7 +432,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'a tunnel as an origin, with middleware, an error page and single sign-on',
     command: 'test/sign-in.ts',
     usualS: 64,
-    covers: ['edge', 'features/functions/service'],
+    covers: ['edge', 'features/functions', 'services/secrets'],
     conda: ['oauth2-proxy'],
   },
   'behind-proxy': {
@@ -491,7 +491,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: "random calls to KV and the Cache API, compared with Cloudflare's simulator",
     command: 'test/bindings/main.ts',
     usualS: 92,
-    covers: ['features/functions/service', 'services/key-value'],
+    covers: ['features/functions', 'services/secrets', 'services/key-value'],
   },
   fuzz: {
     summary: 'one minute of random inputs for the parsers of DNS',

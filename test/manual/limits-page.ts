@@ -80,7 +80,7 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
   ],
 }
 
-type NumberName = keyof typeof privateRules
+type NumberName = keyof typeof privateRules & keyof typeof settingDefinitions
 
 /** Returns `page` with a current table. */
 export function limitsPage(page: string): string {

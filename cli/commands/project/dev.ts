@@ -15,7 +15,7 @@ import { limitsOf } from '../../../daemon/http/http-listeners.ts'
 import { withLiveReload } from '../../../daemon/standalone/live-reload.ts'
 import { openFolder } from '../../../daemon/standalone/site-folder.ts'
 import { type HttpServer, type ServeOptions, serveHttp } from '../../../edge/io/server.ts'
-import type { LogLine } from '../../../features/functions/service/io/function-process.ts'
+import type { LogLine } from '../../../services/site-logs.ts'
 import { openProject } from '../../project.ts'
 import { createTerminal, printFault, printNote } from '../../terminal.ts'
 

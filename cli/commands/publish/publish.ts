@@ -10,6 +10,7 @@ import { type PreparedSite, requireClearChoice } from '../../../client/publish/p
 import { optionsFile } from '../../../edge/sites/function-routes.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { startProgress } from '../../brief-progress.ts'
+import type { Trial } from '../../function-trial.ts'
 import { PendingBuild } from '../../pending-build.ts'
 import { noticeTerminal, printNote } from '../../terminal.ts'
 import { recordAnswer } from './incremental-answer.ts'
@@ -86,8 +87,8 @@ async function buildAndPublish(
   const generated = 'generated' in site ? site.generated : undefined
   const hasFunctions = generated?.has(optionsFile) || existsSync(join(site.folder, optionsFile))
   if (hasFunctions && !encrypt) {
-    const { tryFunctions } = await import('../../../features/functions/commands/try-functions.ts')
-    await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
+    const { tryFunctions }: Trial = await import('../../../features/runtime.ts')
+    await tryFunctions?.({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
   }
   await new PublishCommand(request, options, terminal).run(startedAt)
   if (!options.dryRun) await build.settle('keep')

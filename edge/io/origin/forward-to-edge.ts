@@ -4,8 +4,7 @@
 // so requests never travel in circles. Edges that run no functions either are left out for a while.
 
 import { LRUCache } from 'lru-cache'
-import { passedField } from '../../../features/functions/service/runtime-fields.ts'
-import type { OriginAnswer, OriginRequest } from '../../proxy/origin-messages.ts'
+import { type OriginAnswer, type OriginRequest, passedField } from '../../proxy/origin-messages.ts'
 import { discard } from '../../semantics/body.ts'
 import { type Field, fieldValue, withChanges } from '../../semantics/message.ts'
 import { createOrigin, type OriginOptions } from './origin-client.ts'

@@ -4,10 +4,10 @@
 import { readFile } from 'node:fs/promises'
 import { sizeText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import type { TriedFolder } from '../../../cli/function-trial.ts'
 import { printNote, printWarning, type Terminal } from '../../../cli/terminal.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
-import type { SelectionOptions } from '../../../content/io/excluded-files.ts'
 import { type FolderScan, scanFolder } from '../../../content/io/scan-folder.ts'
 import {
   codeLimits,
@@ -23,14 +23,6 @@ import { type FunctionProcess, startProcess } from '../service/io/function-proce
 import { openSandboxIfPossible } from '../service/io/sandbox.ts'
 import { stripTypes } from '../service/io/strip-types.ts'
 import { blockingFactor } from '../service/pool-limits.ts'
-
-interface TriedFolder extends SelectionOptions {
-  readonly folder: string
-  readonly secretFolders?: readonly string[]
-  readonly skipTrial?: boolean | undefined
-  /** Leaves out the table of limits. */
-  readonly isBrief?: boolean
-}
 
 const mib = 1024 * 1024
 /** The runtime's report of an exception in code that has compiled and has found its imports. */

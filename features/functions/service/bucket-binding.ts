@@ -3,8 +3,8 @@
 // A request is JSON: in a header field for GET, and before the content for PUT. A response has JSON before its content.
 
 import * as v from 'valibot'
-import { concatBytes, utf8 } from '../../../base/bytes.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { utf8 } from '../../../base/bytes.ts'
+import { isFault } from '../../../base/fault.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
 import { chunksOf, exactly, withFirstChunk } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../../edge/semantics/message.ts'
@@ -19,11 +19,10 @@ import {
   rangeOptions,
 } from '../../../services/key-value/objects/conditions.ts'
 import { BucketFault, type StoredObject } from '../../../services/key-value/objects/object-records.ts'
+import { joined, withHead } from '../../../services/key-value/objects/request-head.ts'
 import type { Binding, BindingResponse } from './binding-messages.ts'
 
 const sizeField = 'cf-r2-metadata-size'
-/** A request may delete a thousand long keys. */
-const headBytesMax = 2 * 1024 * 1024
 const withMetadataMax = 100
 
 const object = v.string()
@@ -76,33 +75,6 @@ export function bucketBinding(bucket: Bucket): Binding {
         : failure(500, 10001, exceptionText(error))
     })
   }
-}
-
-/** Splits a body into a text of `headBytes` and a content of `size` bytes. Fault bytes/malformed. */
-export async function withHead<Result>(
-  body: AsyncIterable<Uint8Array>,
-  headBytes: number,
-  size: number,
-  use: (head: string, content: Content) => Promise<Result>,
-): Promise<Result> {
-  if (!(headBytes >= 0 && headBytes <= headBytesMax && size >= 0))
-    throw new Fault('bytes/malformed', 'the sizes of the request are wrong')
-  const chunks = exactly(body, headBytes + size)
-  try {
-    const first: Uint8Array[] = []
-    for (let bytes = 0; bytes < headBytes; bytes += first.at(-1)!.length)
-      first.push((await chunks.next()).value)
-    const start = Buffer.from(concatBytes(first))
-    const content = { size, chunks: joined(start.subarray(headBytes), chunks) }
-    return await use(start.toString('utf8', 0, headBytes), content)
-  } finally {
-    await chunks.return(undefined)
-  }
-}
-
-async function* joined(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  if (first.length > 0) yield first
-  yield* rest
 }
 
 async function run(bucket: Bucket, request: Operation, content: Content, signal: AbortSignal) {

@@ -3,8 +3,8 @@
 // A few edges keep the schedules of a site. Each minute the first of them claims the run; the others look some seconds
 // later whether that happened. So an edge that fails is replaced, and a run happens at most once.
 
-import { Cron } from 'croner'
 import type { Clock } from '../../../base/io/clock.ts'
+import { parseCron } from '../../../services/function-files/options-file.ts'
 
 export interface ScheduleOptions {
   readonly clock: Clock
@@ -22,11 +22,6 @@ export interface ScheduleOptions {
 const minuteMs = 60_000
 /** Longer than a claim takes. */
 const failoverMs = 10_000
-
-/** Throws an Error for anything but the five fields of cron. */
-export function parseCron(text: string): Cron {
-  return new Cron(text, { paused: true, timezone: 'UTC', mode: '5-part' })
-}
 
 /** Returns a function that stops it. */
 export function runSchedules(options: ScheduleOptions): () => void {

@@ -6,6 +6,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { Clock } from '../../../base/io/clock.ts'
 import type { SharedCounts } from '../../../base/io/threads/joint-counts.ts'
 import type { LimitReports, LimitUse } from '../../../base/limits/limit-monitor.ts'
+import { backgroundMs } from '../../../config/function-settings.ts'
 import type { ProcessMemory } from '../../../services/process-memory.ts'
 import { type CpuLimits, CpuWatch } from './cpu-time-limit.ts'
 import type { FunctionSite } from './function-site.ts'
@@ -77,8 +78,6 @@ export interface IssuedPass {
   cancel(): void
 }
 
-/** Time for `waitUntil` work after the last response, as at Cloudflare. */
-export const backgroundMs = 30_000
 const activeSampleMs = 100
 const idleSampleMs = 1000
 /** Share of a core above which a process counts as busy. An infinite loop uses all of it. */

@@ -8,7 +8,5 @@ export const routeField = 'inxt-route'
 export const visitField = 'inxt-visit'
 /** The id that the request has in the log and in its response. */
 export const idField = 'x-inxt-request-id'
-/** Marks a request that another edge forwarded, and the response of an edge that runs no functions. */
-export const passedField = 'inxt-functions'
 /** Text of the error that a function threw, percent-encoded. */
 export const errorField = 'inxt-function-error'

@@ -57,7 +57,6 @@ test('behind middleware, a rule protects a file at its clean URL and behind a re
   const functions: SiteFunctions = {
     connect: handler => void (pipeline = { handler, now: Date.now }),
     find: () => ({ match: () => ({ route: '{}' }), answersRest: false }),
-    secretsOf: () => ({ values: { USERS: 'shared' } }),
     async request(_site, _route, { method, path, fields, visit, signal }) {
       const sent: Field[] = visit ? [...fields, [visitField, visitToken(key, site, visit)]] : [...fields]
       const assets = assetsOf(pipeline, 'shop.cdn.example.org', site, key)
@@ -75,7 +74,7 @@ test('behind middleware, a rule protects a file at its clean URL and behind a re
   const { send } = await startEdge(t, {
     files: { 'plan.html': 'secret', 'home.html': 'open', _redirects: '/open /plan.html 200' },
     rules: [{ action: 'password', secret: 'USERS', when: { paths: ['/plan.html'] } }],
-    ingress: { functions },
+    ingress: { functions, secretsOf: () => ({ values: { USERS: 'shared' } }) },
   })
   const login = { headers: { authorization: `Basic ${btoa('ann:shared')}` } }
   for (const path of ['/plan.html', '/plan', '/open'])

@@ -1,6 +1,6 @@
 // The requests of functions for their own site: `env.ASSETS`, and `fetch` of one of its hosts.
 
-import { endToEnd, failureField } from '../../../edge/proxy/origin-messages.ts'
+import { endToEnd, failureField, passedField } from '../../../edge/proxy/origin-messages.ts'
 import { chunksOf, noBody } from '../../../edge/semantics/body.ts'
 import {
   type Field,
@@ -12,7 +12,7 @@ import {
 } from '../../../edge/semantics/message.ts'
 import { versionLabel } from '../../../edge/sites/version-hosts.ts'
 import type { Binding, BindingRequest, BindingResponse } from './binding-messages.ts'
-import { passedField, visitField } from './runtime-fields.ts'
+import { visitField } from './runtime-fields.ts'
 import { readVisit } from './visit-token.ts'
 
 export interface Pipeline {

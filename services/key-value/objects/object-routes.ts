@@ -5,11 +5,11 @@ import { parseJson } from '../../../base/schema.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { collect } from '../../../edge/semantics/body.ts'
 import { requireValid, serve } from '../../../edge/serve-route.ts'
-import { withHead } from '../../../features/functions/service/bucket-binding.ts'
 import type { Host } from '../../host.ts'
 import { objectHead, objectsApi, readBytesMax } from '../api/objects.ts'
 import { spaceOf } from '../value-spaces.ts'
 import { Bucket, bucketNames, type ObjectSpace } from './bucket.ts'
+import { withHead } from './request-head.ts'
 
 export function objectRoutes(
   { publishers, tenures }: Host,

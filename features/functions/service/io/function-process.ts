@@ -17,19 +17,15 @@ import { stackTranslator } from '../../../../content/source-lines.ts'
 import type { Program } from '../../../../services/function-files/load-program.ts'
 import { makeProcessFolder } from '../../../../services/io/process-folder.ts'
 import { setRelativePriority } from '../../../../services/io/process-priority.ts'
+import type { LogLine } from '../../../../services/site-logs.ts'
 import type { Bindings } from '../binding-messages.ts'
 import { runtimeInput } from '../runtime-config.ts'
 import { type BindingsListener, type BindingsServer, serveBindings } from './bindings-server.ts'
 import { readLines } from './log-lines.ts'
 import { type ProcessUsage, usageOf } from './process-usage.ts'
-import { type NamedRequest, splitName } from './request-names.ts'
+import { splitName } from './request-names.ts'
 import { requireRuntime, type Sandbox } from './sandbox.ts'
 import type { TcpTunnels } from './tcp-tunnels.ts'
-
-export interface LogLine extends Partial<NamedRequest> {
-  readonly level: string
-  readonly text: string
-}
 
 export interface FunctionProcess {
   /** The process answers HTTP here: at a Unix socket in a sandbox, and on loopback without one. */

@@ -8,11 +8,12 @@ import type { FunctionVersion } from '../../../../edge/dependencies.ts'
 import type { OtherEdges } from '../../../../edge/io/origin/forward-to-edge.ts'
 import { createOrigin, type OriginClient } from '../../../../edge/io/origin/origin-client.ts'
 import { requestIdOf } from '../../../../edge/io/request-id.ts'
-import type {
-  Origin,
-  OriginAnswer,
-  OriginFailure,
-  OriginRequest,
+import {
+  localHostField,
+  type Origin,
+  type OriginAnswer,
+  type OriginFailure,
+  type OriginRequest,
 } from '../../../../edge/proxy/origin-messages.ts'
 import type { OtherEdges as Neighbours } from '../../../../edge/proxy/other-edges.ts'
 import { runAtHome } from '../../../../edge/proxy/placement.ts'
@@ -72,8 +73,6 @@ const endedMs = 1000
 /** Programs written for Cloudflare read the visitor's address from this field. */
 const clientField = 'cf-connecting-ip'
 const countryField = 'cf-ipcountry'
-/** Header in which a devnet passes the host that the browser opened (cli/devnet/localhost.ts). */
-export const localHostField = 'inxt-local-host'
 const anywhere = { isOnlyHere: false }
 
 /** Only this machine can reach an edge that is registered at a loopback address. */

@@ -3,10 +3,8 @@
 import type { Epoch, Leased } from '../../../../base/io/threads/leased-answers.ts'
 import { topic } from '../../../../base/io/threads/link.ts'
 import { streamTopic } from '../../../../base/io/threads/remote-streams.ts'
-import type { PrivateEntry } from '../../../../content/private-files.ts'
 import type { FunctionVersion } from '../../../../edge/dependencies.ts'
 import type { IngressRequest } from '../../../../edge/semantics/message.ts'
-import type { SecretValues } from '../../../../services/function-files/options-file.ts'
 import type { Routing } from '../../../../services/function-files/route-table.ts'
 import type { Peer } from '../../../../services/host.ts'
 import type { PassMemory } from '../process-gate.ts'
@@ -34,8 +32,6 @@ export type FilesOf = NonNullable<IngressRequest['filesOf']>
 export const toMain = {
   state: topic<undefined, SharedState>('functions.state'),
   routing: topic<FunctionVersion, Routing | undefined>('functions.routing'),
-  secrets: topic<string, Leased<SecretValues>>('functions.secrets'),
-  guardedFiles: topic<string, readonly PrivateEntry[]>('functions.guardedFiles'),
   /** Waits for a process and a slot. The next three topics take the `id` of the request. */
   acquire: topic<{ id: number; site: FunctionVersion; client: string }, Leased<Grant>>('functions.acquire'),
   answered: topic<number>('functions.answered'),

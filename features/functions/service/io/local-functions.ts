@@ -5,48 +5,29 @@ import { Fault } from '../../../../base/fault.ts'
 import { realClock } from '../../../../base/io/clock.ts'
 import { noLimitReports } from '../../../../base/limits/limit-monitor.ts'
 import { formatCid } from '../../../../content/dag/cid.ts'
-import type { OriginRules } from '../../../../edge/io/origin/origin-rules.ts'
+import type { LocalSite } from '../../../../services/function-runtime.ts'
 import type { FunctionService } from '../../../../services/host.ts'
 import { measureMemory } from '../../../../services/io/free-memory.ts'
 import { localFileOf, openLocalDatabases } from '../../../../services/key-value/io/local-databases.ts'
 import { openSqliteStore } from '../../../../services/key-value/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../../../services/key-value/replicated-values.ts'
 import { ProcessMemory } from '../../../../services/process-memory.ts'
-import { readLocalSecrets } from '../../../../services/secrets/io/local-secrets.ts'
-import { cacheSecrets } from '../../../../services/secrets/site-secrets.ts'
+import { PrivateVersions } from '../../../../services/secrets/private-versions.ts'
 import { siteFiles } from '../../../../services/site-files.ts'
 import { scheduleStore } from '../schedule-store.ts'
 import { keysOf } from '../site-key-values.ts'
-import type { LogLine } from './function-process.ts'
 import { openLocalObjects } from './local-objects.ts'
-import { FunctionRunner, type FunctionSources } from './run-functions.ts'
+import { FunctionRunner } from './run-functions.ts'
 import { functionService } from './share-functions.ts'
 
 const self = 'this'
-/** Interval at which the secrets file is reread. */
-const secretsMs = 1000
 
 /** Keys and values are kept in memory, and databases in a file. What functions print goes to the log. */
 export async function openLocalFunctions(
-  context: Pick<FunctionSources, 'settings' | 'meter' | 'log' | 'stack'> & {
-    readonly onFunctionLog?: (line: LogLine) => void
-    readonly onNotes?: (notes: readonly string[]) => void
-    /** Returns the version that is served. */
-    readonly root: () => string
-    readonly folder: string
-    readonly projectFolder?: string
-    readonly label: string
-    readonly rules: OriginRules
-  },
+  context: LocalSite,
   getBlock: (cid: CID) => Promise<Uint8Array | undefined>,
 ): Promise<FunctionService> {
   const { settings, log, stack } = context
-  const warned = new Set<string>()
-  const warnOnce = (what: string): void => {
-    if (!warned.has(what)) log.warn({ what }, 'a file of secrets may be misread')
-    warned.add(what)
-    context.onNotes?.([what])
-  }
   const siteBytesMax = settings['functions.storeBytesMax']
   const file = { path: ':memory:', bytesMax: 2 * siteBytesMax, onBroken() {} }
   const store = await openSqliteStore({ ...file, siteBytesMax, now: Date.now })
@@ -64,13 +45,14 @@ export async function openLocalFunctions(
       context.settings['functions.databaseBytesMax'],
     ),
   )
+  const files = siteFiles(async cid => {
+    const block = await getBlock(cid)
+    if (block !== undefined) return block
+    throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
+  })
   const runner = new FunctionRunner({
     ...context,
-    files: siteFiles(async cid => {
-      const block = await getBlock(cid)
-      if (block !== undefined) return block
-      throw new Fault('content/missing', `block ${formatCid(cid)} is missing`)
-    }),
+    files,
     memory: new ProcessMemory(realClock, measureMemory),
     limits: noLimitReports,
     isPrivateNetwork: true,
@@ -79,10 +61,9 @@ export async function openLocalFunctions(
     objectsOf: openLocalObjects(context, values),
     refusesCall: () => 'this server has one site only; a devnet can have several',
     keysOf: label => keysOf(values, label),
-    secrets: cacheSecrets(() => readLocalSecrets([context.folder, '.'], warnOnce), realClock.now, secretsMs),
-    async codeKeyOf() {
+    privateVersions: new PrivateVersions(files, async () => {
       throw new Fault('function/failed', 'the code of this folder is encrypted: serve the project instead')
-    },
+    }),
     schedules: {
       ...scheduleStore(values, store, label => label, Date.now),
       sites: () => [{ label: context.label, rank: 0 }],

@@ -17,7 +17,6 @@ import {
   ProgramTable,
   withValues,
 } from '../../../../services/function-files/load-program.ts'
-import { readOptions } from '../../../../services/function-files/read-options.ts'
 import type { Host } from '../../../../services/host.ts'
 import type { DatabaseOptions } from '../../../../services/key-value/api/database-options.ts'
 import { Bucket, type ObjectSpace } from '../../../../services/key-value/objects/bucket.ts'
@@ -25,9 +24,10 @@ import type { KeyValues } from '../../../../services/key-value/site-keys.ts'
 import { applyMigrations } from '../../../../services/key-value/sql/apply-migrations.ts'
 import type { DatabasesOf } from '../../../../services/key-value/sql/site-databases.ts'
 import { spaceOf } from '../../../../services/key-value/value-spaces.ts'
-import { PrivateVersions, privateRootOf } from '../../../../services/secrets/private-versions.ts'
+import { type PrivateVersions, privateRootOf } from '../../../../services/secrets/private-versions.ts'
 import type { CachedSecrets } from '../../../../services/secrets/site-secrets.ts'
 import type { SiteFiles } from '../../../../services/site-files.ts'
+import type { LogLine } from '../../../../services/site-logs.ts'
 import type { Binding } from '../binding-messages.ts'
 import { bucketBinding } from '../bucket-binding.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
@@ -52,7 +52,7 @@ import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
 import { type CallOptions, SiteCalls } from '../site-calls.ts'
 import { AssetServers } from './asset-servers.ts'
 import { probeProcess } from './background-work.ts'
-import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
+import { type FunctionProcess, removeLeftovers, startProcess } from './function-process.ts'
 import {
   FunctionRequests,
   type FunctionUsage,
@@ -72,8 +72,7 @@ export interface FunctionSources
   readonly tenureOf: (label: string) => string
   /** Values that functions read in `env`, beside those in their files. */
   readonly secrets: CachedSecrets
-  /** Returns the key of the private files of a version. Faults: function/*. */
-  readonly codeKeyOf: (tenure: string, keyId: string) => Promise<Uint8Array>
+  readonly privateVersions: Pick<PrivateVersions, 'codeOf' | 'optionsOf'>
   /** Returns the site of a host. Without it, functions reach their own site as any other server. */
   readonly labelOf?: (host: string) => string | undefined
   readonly refusesCall: CallOptions['refusal']
@@ -117,7 +116,6 @@ const neverAborted = { signal: new AbortController().signal }
 export class FunctionRunner {
   readonly counts = new SharedCounts()
   readonly visitKey = crypto.getRandomValues(new Uint8Array(32))
-  readonly privateVersions: PrivateVersions
   readonly sources: FunctionSources
   readonly #tables: LRUCache<string, ProgramTable | 'none'>
   readonly #responses = createResponseCache(cachedBytesMax)
@@ -136,7 +134,6 @@ export class FunctionRunner {
       ? Math.round(programMemoryShare * sources.memory.usableBytes)
       : 0
     this.#tables = new LRUCache({ max: versionsMax, maxSize: Math.max(programBytesMin, teamBytes) })
-    this.privateVersions = new PrivateVersions(sources.files, sources.codeKeyOf)
     this.#calls = new SiteCalls({
       pipeline: this.pipeline,
       suffix: settings['edge.suffix'],
@@ -202,24 +199,17 @@ export class FunctionRunner {
     })
   }
 
-  /** Returns the program of a version, including its private code and options. Faults: function/*. */
   async programOf({ label, root }: FunctionVersion): Promise<Program> {
     return (await this.#programOf({ label, root, tenure: this.sources.tenureOf(label) })).program
   }
 
   /** Returns the databases of a version that have migrations. Faults: function/*, and those of `readOptions`. */
   async migrationsOf(version: FunctionVersion): Promise<DatabaseOptions[]> {
-    const options = await this.declaredBy(version)
+    const options = await this.sources.privateVersions.optionsOf(
+      this.sources.tenureOf(version.label),
+      version.root,
+    )
     return Object.values(options?.databases ?? {}).filter(({ migrations }) => migrations !== undefined)
-  }
-
-  /** Returns the options without loading code, and undefined without functions. Faults as `migrationsOf`. */
-  async declaredBy({ label, root }: FunctionVersion): Promise<Program['options'] | undefined> {
-    const { files, tenureOf } = this.sources
-    const options = await readOptions(files, root)
-    if (options?.private === undefined) return options
-    const version = { tenure: tenureOf(label), root, keyId: options.private.keyId }
-    return readOptions(this.privateVersions.codeOf(version), root)
   }
 
   request(...request: Parameters<FunctionRequests['answer']>): Promise<OriginAnswer> {
@@ -337,7 +327,7 @@ export class FunctionRunner {
     if (known === undefined) throw new Fault('function/failed', `${label} has no functions`)
     if (known.options.private === undefined) return { program: known, filesRoot: root }
     const version = { tenure, root, keyId: known.options.private.keyId }
-    const code = this.privateVersions.codeOf(version)
+    const code = this.sources.privateVersions.codeOf(version)
     const opened = await loadProgram(code, stripTypes, root, neverAborted.signal).catch(error => {
       const isOfAuthor = isFault(error, 'config/invalid') || isFault(error, 'bytes/too-large')
       throw isOfAuthor ? new Fault('function/failed', error.message) : error

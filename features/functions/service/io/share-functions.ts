@@ -7,7 +7,6 @@ import type { Link } from '../../../../base/io/threads/link.ts'
 import { serveStreams } from '../../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../../base/io/threads/thread-group.ts'
 import type { FunctionService, Peer } from '../../../../services/host.ts'
-import { withGuardedFiles } from '../../../../services/secrets/guarded-files.ts'
 import type { IssuedPass, SupervisedLease } from '../process-supervisor.ts'
 import { type Grant, toMain } from './function-topics.ts'
 import type { FunctionRunner, FunctionSources, Process } from './run-functions.ts'
@@ -21,10 +20,8 @@ interface FunctionPeers {
 export function functionService(runner: FunctionRunner, peers?: FunctionPeers): FunctionService {
   return {
     find: (site, request) => runner.find(site, request),
-    request: (site, route, request) => runner.request(site, route, request),
-    secretsOf: label => runner.sources.secrets.of(label),
-    withGuardedFiles: content =>
-      withGuardedFiles(content, (root, signal) => runner.privateVersions.guardedOf(root, signal)),
+    request: (...request) => runner.request(...request),
+    programOf: version => runner.programOf(version),
     connect(handler) {
       runner.pipeline.handler = handler
     },
@@ -45,11 +42,6 @@ function shareFunctions(group: ThreadGroup, runner: FunctionRunner, peers?: Func
   shareCounts(group, 'functions', runner.counts)
   group.handle(toMain.state, () => state)
   group.handle(toMain.routing, async (site, call) => (await runner.find(site, call))?.routing)
-  group.handle(toMain.secrets, async label => ({
-    value: await secrets.of(label),
-    validMs: secrets.freshForMs(label),
-  }))
-  group.handle(toMain.guardedFiles, (root, { signal }) => runner.privateVersions.guardedOf(root, signal))
   group.handle(toMain.usage, sources.use)
   group.handle(toMain.otherEdges, label =>
     (peers?.nearest(label) ?? []).map(({ peer, address, httpPort }) => ({ peer, address, httpPort })),

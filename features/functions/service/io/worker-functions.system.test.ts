@@ -14,6 +14,7 @@ import { settingsFrom } from '../../../../config/merge-settings.ts'
 import { createOriginRules } from '../../../../edge/io/origin/origin-rules.ts'
 import { bytesResponse } from '../../../../edge/semantics/message.ts'
 import { ProcessMemory } from '../../../../services/process-memory.ts'
+import { openWorkerSecrets, shareSecrets } from '../../../../services/secrets/io/worker-secrets.ts'
 import { cacheSecrets } from '../../../../services/secrets/site-secrets.ts'
 import { FunctionRunner } from './run-functions.ts'
 import { functionService } from './share-functions.ts'
@@ -63,7 +64,7 @@ function startEdge(t: TestContext) {
     migrations: 'always',
     databasesOf: () => undefined as never,
     objectsOf: unused,
-    codeKeyOf: unused,
+    privateVersions: { codeOf: unused, optionsOf: unused },
     refusesCall: unused,
     schedules: { sites: () => [], claim: unused, register: unused } as never,
     use: ({ unit, amount }) => void (state.billed += unit === 'requests' ? amount : 0),
@@ -71,6 +72,7 @@ function startEdge(t: TestContext) {
   })
   const group = new ThreadGroup()
   functionService(runner).share(group)
+  shareSecrets(group, secrets)
   const addWorker = async (name: string) => {
     const { main, thread: link, close } = linkPair(t)
     group.add(main)
@@ -92,7 +94,7 @@ function startEdge(t: TestContext) {
     }
     return {
       report,
-      secretsOf: functions.secretsOf,
+      secretsOf: (await openWorkerSecrets(link)).secretsOf,
       get: async (path: string) => text((await functions.request(site, '{}', { ...visit, path })).body),
       die: () => Promise.all([new Promise<void>(resolve => main.onClose(resolve)), close()]),
     }

@@ -4,7 +4,6 @@ import { LRUCache } from 'lru-cache'
 import { createSingleFlight } from '../../../../base/concurrency/single-flight.ts'
 import { realClock } from '../../../../base/io/clock.ts'
 import { openCounts } from '../../../../base/io/threads/joint-counts.ts'
-import { LeasedAnswers } from '../../../../base/io/threads/leased-answers.ts'
 import type { Link } from '../../../../base/io/threads/link.ts'
 import { openStream } from '../../../../base/io/threads/remote-streams.ts'
 import type { SiteFunctions } from '../../../../edge/dependencies.ts'
@@ -12,7 +11,6 @@ import { createOtherEdges, type OtherEdges } from '../../../../edge/io/origin/fo
 import type { Handler } from '../../../../edge/semantics/message.ts'
 import { RouteTable } from '../../../../services/function-files/route-table.ts'
 import type { WorkerHost } from '../../../../services/host.ts'
-import { withGuardedFiles } from '../../../../services/secrets/guarded-files.ts'
 import { assetsOf } from '../site-assets.ts'
 import type { BindingsServer } from './bindings-server.ts'
 import { BorrowedProcesses } from './borrowed-processes.ts'
@@ -26,22 +24,15 @@ import { toMain, toWorker } from './function-topics.ts'
 
 const versionsMax = 20_000
 const routingBytesMax = 4 * 1024 * 1024
-const sitesMax = 1000
 
 export async function openWorkerFunctions(
   host: WorkerHost,
   { countryOf, shieldOf }: Pick<RequestSources, 'countryOf' | 'shieldOf'> = {},
-): Promise<Required<SiteFunctions>> {
+): Promise<SiteFunctions> {
   const { link, settings, meter, stack } = host
   const state = await link.call(toMain.state, undefined)
   const { epoch, storeDelays, showsErrors, visitKey } = state
   const find = cacheTables(link)
-  const secrets = new LeasedAnswers({
-    epoch,
-    entriesMax: sitesMax,
-    now: realClock.now,
-    ask: label => link.call(toMain.secrets, label),
-  })
   const processes = new BorrowedProcesses(link, epoch, await openCounts(link, 'functions'), settings)
   stack.defer(() => processes.close())
   const requests = new FunctionRequests({
@@ -59,10 +50,7 @@ export async function openWorkerFunctions(
   })
   return {
     find,
-    secretsOf: label => secrets.get(label),
     connect: pipeline => serveAssets(host, pipeline, visitKey),
-    withGuardedFiles: content =>
-      withGuardedFiles(content, (root, signal) => link.call(toMain.guardedFiles, root, { signal })),
     request: (site, route, request) => requests.answer(site, route, request),
   }
 }
