@@ -31,7 +31,7 @@ const workerEntries = [
   'local-resolver/filter/io/list-compiler.ts',
   'registry-contract/built-in/io/ledger-thread.ts',
   'registry-contract/io/wallet/registration-child.ts',
-  'services/io/sqlite/main.ts',
+  'features/stores/sqlite/main.ts',
   'features/functions/service/io/strip-types-worker.ts',
   'features/containers/service/io/port-forwarder.ts',
   'features/containers/service/privileged/main.ts',

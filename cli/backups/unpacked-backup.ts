@@ -18,7 +18,7 @@ import { isStream, type Manifest, readArchive } from '../../services/backups/io/
 import { openScratchFolder, type ScratchFolder } from '../../services/backups/io/scratch-folder.ts'
 import { openTenures } from '../../services/io/tenure-file.ts'
 import { openSqliteLogs, type SqliteLogs } from '../../services/key-value/io/sqlite-logs.ts'
-import { isComplete, type StoreLog } from '../../services/key-value/leader/store-log.ts'
+import { isComplete, type StoreLog } from '../../services/key-value/store-log.ts'
 import { isSpaceOf, labelOfSpace, spaceOf } from '../../services/key-value/value-spaces.ts'
 import { readSavedNames } from '../../services/recovery/io/saved-names.ts'
 import { labelOfTenure, type Tenures } from '../../services/tenures.ts'

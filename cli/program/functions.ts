@@ -1,8 +1,8 @@
 // `inxt logs`, `inxt secret`, `inxt kv`, `inxt redis` and `inxt trust`: the functions of a site, and their data.
 
 import type { Command } from 'commander'
-import { addBucket } from './bucket.ts'
-import { addDatabases, addHome } from './databases.ts'
+import { addBucket } from '../../features/stores/commands/bucket-program.ts'
+import { addDatabases, addHome } from '../../features/stores/commands/db-program.ts'
 import { durationMs, shortDurationMs } from './duration-option.ts'
 import {
   changeCopiesOption,
@@ -55,7 +55,9 @@ export function addFunctions(program: Command): void {
       'continue from the newest copy after most edges of the store are permanently lost',
       false,
     )
-    .action(async (name, options) => (await import('../commands/key-value/redis.ts')).redis(name, options))
+    .action(async (name, options) =>
+      (await import('../../features/stores/commands/redis.ts')).redis(name, options),
+    )
   addValues(program)
   addDatabases(program)
   addSecrets(program)
@@ -75,7 +77,7 @@ function addValues(program: Command): void {
 
   const kv = program.command('kv').description('read and change the stored values of a site')
   const keyArg = ['<key>', 'key of the value'] as const
-  const load = () => import('../commands/key-value/kv.ts')
+  const load = () => import('../../features/stores/commands/kv.ts')
 
   example(granting(kv.command('list')), 'inxt kv list mysite --prefix user:')
     .description('list the keys')

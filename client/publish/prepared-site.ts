@@ -1,11 +1,11 @@
 // Publishes, previews or plans a site whose files are ready: encrypted on request, and otherwise with its migrations.
 
 import { Fault } from '../../base/fault.ts'
+import { withMigrations } from '../../features/stores/client/sql/migrate-first.ts'
 import { readerLinks } from '../encryption/site-key.ts'
 import { rememberPreview } from '../io/preview-list.ts'
-import type { DataChanges } from '../key-value/sql/data-changes.ts'
-import { withMigrations } from '../key-value/sql/migrate-first.ts'
 import { labelOf } from '../operations/signed-request.ts'
+import type { DataChanges } from './data-changes.ts'
 import { type PublicationPlan, planPublication } from './dry-run.ts'
 import { type Preview, previewFolder } from './preview.ts'
 import { type Publication, type PublishRequest, publishFolder } from './publish.ts'

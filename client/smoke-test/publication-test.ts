@@ -12,9 +12,9 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { SiteVisits, VisitedPage } from '../../services/publish/api/smoke-test.ts'
 import type { GateOptions } from '../gate/gate.ts'
-import { DataChanges } from '../key-value/sql/data-changes.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { createSteps } from '../operations/progress.ts'
+import { DataChanges } from '../publish/data-changes.ts'
 import {
   cidOf,
   contenthashOf,

@@ -11,6 +11,7 @@ import { mergeTables } from '../../base/merge-tables.ts'
 import type { SettingName, Settings, settingDefinitions } from '../../config/all-settings.ts'
 import { DenyList } from '../../content/deny/deny-list.ts'
 import * as features from '../../features/file-checks.ts'
+import { readServersFile } from '../../features/stores/service/io/servers-file.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { checkWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import {
@@ -20,7 +21,6 @@ import {
 } from '../../services/certificates/io/certificate-files.ts'
 import { addDenyFile } from '../../services/content/io/load-deny-list.ts'
 import { readCountryFile } from '../../services/io/country-file.ts'
-import { readServersFile } from '../../services/key-value/io/servers-file.ts'
 import { readClientMap } from '../../services/selection/io/open-client-map.ts'
 import { faultOfCaddy } from '../http/caddy-version.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { witnessesMax } from '../../services/key-value/leader/store-context.ts'
+import { witnessesMax } from '../../features/stores/service/leader/store-context.ts'
 import { StoreWorld, space } from './store-world.ts'
 
 const databases = `${space} databases`

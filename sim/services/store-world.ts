@@ -6,18 +6,18 @@ import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import { type Random, seededRandom } from '../../base/random.ts'
-import { EmbeddedEngine } from '../../services/key-value/embedded/embedded-engine.ts'
+import { EmbeddedEngine } from '../../features/stores/service/embedded/embedded-engine.ts'
+import { SiteStores } from '../../features/stores/service/leader/site-stores.ts'
+import type { StoreContext } from '../../features/stores/service/leader/store-context.ts'
+import type { KeyRequest, KeyResult } from '../../features/stores/service/leader/store-messages.ts'
+import { fixedAccount } from '../../features/stores/service/store-accounts.ts'
 import { openSqliteLogs, type SqliteLogs } from '../../services/key-value/io/sqlite-logs.ts'
-import { SiteStores } from '../../services/key-value/leader/site-stores.ts'
-import type { StoreContext } from '../../services/key-value/leader/store-context.ts'
 import {
   type CopyState,
   type Entry,
   embeddedFormat,
   type Pointer,
-} from '../../services/key-value/leader/store-log.ts'
-import type { KeyRequest, KeyResult } from '../../services/key-value/leader/store-messages.ts'
-import { fixedAccount } from '../../services/key-value/store-accounts.ts'
+} from '../../services/key-value/store-log.ts'
 import { VirtualClock } from '../content/virtual.ts'
 import { Network } from '../network.ts'
 

@@ -7,8 +7,8 @@ import { pino } from 'pino'
 import { eventually } from '../../base/io/eventually.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { watchSandboxes } from '../../daemon/start/try-sandboxes.ts'
+import { type EngineHost, installedEngine } from '../../features/stores/service/io/open-engines.ts'
 import { Problems } from '../../services/health/problems.ts'
-import { type EngineHost, installedEngine } from '../../services/key-value/io/open-engines.ts'
 import { toolsMissing } from '../tools.ts'
 
 async function trial(values: object = {}) {

@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { RedisEngine } from '../../features/stores/service/io/redis-engine.ts'
+import { bytesOf } from '../../features/stores/service/redis-protocol.ts'
+import { fixedAccount } from '../../features/stores/service/store-accounts.ts'
 import { type EngineProgram, findEngine } from '../../services/key-value/io/engine-process.ts'
-import type { RedisEngine } from '../../services/key-value/io/redis-engine.ts'
-import { bytesOf } from '../../services/key-value/redis-protocol.ts'
-import { fixedAccount } from '../../services/key-value/store-accounts.ts'
 
 /** Adds the seconds in /shift to the date. It allocates nothing, because Redis's allocator reads the clock too. */
 const shiftingLibrary = `#include <fcntl.h>

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
-import { RedisEngine } from '../../services/key-value/io/redis-engine.ts'
+import { RedisEngine } from '../../features/stores/service/io/redis-engine.ts'
 import { toolsMissing, valkeyProgram } from '../tools.ts'
 import { ShiftedStore } from './shifted-store.ts'
 

@@ -2,7 +2,7 @@
 // They also move the stores of a site to another home edge.
 
 import { setTimeout as delay } from 'node:timers/promises'
-import type { HomeEdge } from '../../client/key-value/site-values.ts'
+import type { HomeEdge } from '../../features/stores/client/site-values.ts'
 import type { RestorePoint } from '../../services/key-value/api/database-operations.ts'
 import { goLive, publish, writeRow } from './actions.ts'
 import { linkTo } from './hidden-content.ts'

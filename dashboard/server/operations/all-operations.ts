@@ -3,6 +3,7 @@
 import { mergeTables } from '../../../base/merge-tables.ts'
 import type { InferInput } from '../../../base/schema.ts'
 import * as features from '../../../features/operations.ts'
+import { storageOperations } from '../../../features/stores/operations.ts'
 import { dnssecOperations } from './dnssec.ts'
 import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
@@ -14,7 +15,6 @@ import type { Operation } from './operation.ts'
 import { ruleOperations } from './rules.ts'
 import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
-import { storageOperations } from './storage.ts'
 
 export const operations = {
   ...keyOperations,

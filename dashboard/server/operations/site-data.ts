@@ -3,19 +3,19 @@
 import * as v from 'valibot'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
+import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
+import { requireYes } from '../../../client/operations/signed-request.ts'
+import { deleteSecret, listSecrets, setSecrets } from '../../../client/secrets/site-secrets.ts'
+import { listedKeysMax } from '../../../features/stores/api/values.ts'
 import {
   deleteValue,
   getValue,
   homeEdge,
   listValues,
   withAccess,
-} from '../../../client/key-value/site-data.ts'
-import { SiteValues } from '../../../client/key-value/site-values.ts'
-import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
-import { requireYes } from '../../../client/operations/signed-request.ts'
-import { deleteSecret, listSecrets, setSecrets } from '../../../client/secrets/site-secrets.ts'
-import { listedKeysMax } from '../../../services/key-value/api/values.ts'
-import { valueDigest } from '../../../services/key-value/site-keys.ts'
+} from '../../../features/stores/client/site-data.ts'
+import { SiteValues } from '../../../features/stores/client/site-values.ts'
+import { valueDigest } from '../../../features/stores/service/site-keys.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */

@@ -8,18 +8,12 @@ import { isFault } from '../../../base/fault.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
 import { chunksOf, exactly, withFirstChunk } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../../edge/semantics/message.ts'
-import { objectMetadata } from '../../../services/key-value/api/objects.ts'
-import { exceptionText } from '../../../services/key-value/api/storage-failure.ts'
-import type { Bucket, Content } from '../../../services/key-value/objects/bucket.ts'
-import {
-  conditions,
-  holds,
-  integer,
-  rangeIn,
-  rangeOptions,
-} from '../../../services/key-value/objects/conditions.ts'
-import { BucketFault, type StoredObject } from '../../../services/key-value/objects/object-records.ts'
-import { joined, withHead } from '../../../services/key-value/objects/request-head.ts'
+import { objectMetadata } from '../../stores/api/objects.ts'
+import { exceptionText } from '../../stores/api/storage-failure.ts'
+import type { Bucket, Content } from '../../stores/service/objects/bucket.ts'
+import { conditions, holds, integer, rangeIn, rangeOptions } from '../../stores/service/objects/conditions.ts'
+import { BucketFault, type StoredObject } from '../../stores/service/objects/object-records.ts'
+import { joined, withHead } from '../../stores/service/objects/request-head.ts'
 import type { Binding, BindingResponse } from './binding-messages.ts'
 
 const sizeField = 'cf-r2-metadata-size'

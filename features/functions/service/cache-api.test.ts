@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { Fault } from '../../../base/fault.ts'
 import { openSqliteStore } from '../../../services/key-value/io/sqlite-store.ts'
 import { ReplicatedValues } from '../../../services/key-value/replicated-values.ts'
-import type { KeyOptions, KeyValues } from '../../../services/key-value/site-keys.ts'
+import type { KeyOptions, KeyValues } from '../../stores/service/site-keys.ts'
 import { cacheBinding, createResponseCache } from './cache-api.ts'
 import { keysOf } from './site-key-values.ts'
 

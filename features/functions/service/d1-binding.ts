@@ -3,11 +3,11 @@
 import { isFault } from '../../../base/fault.ts'
 import { atMost } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../../edge/semantics/message.ts'
-import { messageBytesMax } from '../../../services/key-value/api/database-limits.ts'
 import type { DatabaseBindings, DatabaseOptions } from '../../../services/key-value/api/database-options.ts'
 import type { SqlRequest, SqlResult } from '../../../services/key-value/api/database-requests.ts'
 import { type DatabaseAccess, sqlRequest } from '../../../services/key-value/api/database-requests.ts'
-import { exceptionText } from '../../../services/key-value/api/storage-failure.ts'
+import { messageBytesMax } from '../../stores/api/database-limits.ts'
+import { exceptionText } from '../../stores/api/storage-failure.ts'
 import type { Binding, BindingResponse } from './binding-messages.ts'
 import { databaseBinding } from './runtime-config.ts'
 

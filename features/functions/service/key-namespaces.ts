@@ -6,13 +6,8 @@
 
 import { utf8 } from '../../../base/bytes.ts'
 import { isFault } from '../../../base/fault.ts'
-import {
-  keyBytesMax,
-  listedKeysMax,
-  namesKey,
-  reservedNamespace,
-} from '../../../services/key-value/api/values.ts'
-import type { KeyValues } from '../../../services/key-value/site-keys.ts'
+import { keyBytesMax, listedKeysMax, namesKey, reservedNamespace } from '../../stores/api/values.ts'
+import type { KeyValues } from '../../stores/service/site-keys.ts'
 
 interface Layout {
   storedKeyOf(key: string): string

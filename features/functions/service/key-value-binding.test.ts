@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import { utf8 } from '../../../base/bytes.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { chunksOf } from '../../../edge/semantics/body.ts'
-import { valueBytesMax } from '../../../services/key-value/api/values.ts'
-import type { KeyValues } from '../../../services/key-value/site-keys.ts'
+import { valueBytesMax } from '../../stores/api/values.ts'
+import type { KeyValues } from '../../stores/service/site-keys.ts'
 import { keyValueBinding } from './key-value-binding.ts'
 
 test('errors of a function are statuses, and no bugs of the edge', async t => {

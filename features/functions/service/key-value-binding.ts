@@ -5,10 +5,10 @@ import { createKeyedSemaphore, type KeyedSemaphore } from '../../../base/concurr
 import { Fault, isFault } from '../../../base/fault.ts'
 import { collect } from '../../../edge/semantics/body.ts'
 import { fieldValue } from '../../../edge/semantics/message.ts'
-import { exceptionText } from '../../../services/key-value/api/storage-failure.ts'
-import { keyBytesMax, valueBytesMax } from '../../../services/key-value/api/values.ts'
-import { smallValueBytesMax } from '../../../services/key-value/large-values.ts'
-import type { KeyValues } from '../../../services/key-value/site-keys.ts'
+import { exceptionText } from '../../stores/api/storage-failure.ts'
+import { keyBytesMax, valueBytesMax } from '../../stores/api/values.ts'
+import { smallValueBytesMax } from '../../stores/service/large-values.ts'
+import type { KeyValues } from '../../stores/service/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'
 
 const metadataBytesMax = 1024

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../../base/fault.ts'
-import { smallValueBytesMax } from '../../../services/key-value/large-values.ts'
-import { createSiteKeys } from '../../../services/key-value/site-keys.ts'
+import { smallValueBytesMax } from '../../stores/service/large-values.ts'
+import { createSiteKeys } from '../../stores/service/site-keys.ts'
 import { watchLargeReads } from './large-reads.ts'
 
 test('a process is retired only if memory is short after it has read a large value', async () => {

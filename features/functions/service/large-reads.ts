@@ -2,8 +2,8 @@
 // missing for the next such value, and a process that waits for one is never idle, so nothing would end it.
 
 import { isFault } from '../../../base/fault.ts'
-import { smallValueBytesMax } from '../../../services/key-value/large-values.ts'
-import type { KeyValues } from '../../../services/key-value/site-keys.ts'
+import { smallValueBytesMax } from '../../stores/service/large-values.ts'
+import type { KeyValues } from '../../stores/service/site-keys.ts'
 
 /** Returns a wrapper for the namespaces of one process. Calls `retire` if memory is short after a large read. */
 export function watchLargeReads(retire: () => void): (keys: KeyValues) => KeyValues {

@@ -4,9 +4,9 @@ import { Fault } from '../../../base/fault.ts'
 import type { ContentChange } from '../../../services/host.ts'
 import type { DatabaseOptions } from '../../../services/key-value/api/database-options.ts'
 import { runOperation } from '../../../services/key-value/api/database-requests.ts'
-import { openTestStores } from '../../../services/key-value/io/testing-stores.ts'
-import { applyMigrations } from '../../../services/key-value/sql/apply-migrations.ts'
-import { createSiteDatabases } from '../../../services/key-value/sql/site-databases.ts'
+import { applyMigrations } from '../../../services/key-value/apply-migrations.ts'
+import { openTestStores } from '../../stores/service/io/testing-stores.ts'
+import { createSiteDatabases } from '../../stores/service/sql/site-databases.ts'
 import { deploymentMs, LiveMigrations } from './live-migrations.ts'
 
 const stack = new AsyncDisposableStack()

@@ -15,7 +15,7 @@ import {
   type MigrationTarget,
   planMigrations,
   reportMissing,
-} from '../../../services/key-value/sql/apply-migrations.ts'
+} from '../../../services/key-value/apply-migrations.ts'
 
 export interface LiveMigrationSources {
   readonly sites: Pick<RegisteredSites, 'rootOf' | 'lastChangeOf'>

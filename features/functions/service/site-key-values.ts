@@ -1,8 +1,8 @@
 // Values without a leader, such as cached responses, in the form that functions use.
 
 import type { ReplicatedValues } from '../../../services/key-value/replicated-values.ts'
-import type { KeyValues } from '../../../services/key-value/site-keys.ts'
 import { isCachedSpace } from '../../../services/key-value/value-spaces.ts'
+import type { KeyValues } from '../../stores/service/site-keys.ts'
 
 export function keysOf(values: ReplicatedValues, site: string): KeyValues {
   return {

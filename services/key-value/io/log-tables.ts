@@ -12,7 +12,7 @@ import {
   peerList,
   type StoreLog,
   snapshotEntry,
-} from '../leader/store-log.ts'
+} from '../store-log.ts'
 
 export type Row = Readonly<Record<string, SQLOutputValue>>
 export type LogFileOptions = Omit<DatabaseOptions, 'schema'>

@@ -2,9 +2,9 @@
 
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
+import { logBytesPerValueByte } from '../../../features/stores/service/store-accounts.ts'
 import type { Host } from '../../host.ts'
-import type { StoreLogs } from '../leader/store-log.ts'
-import { logBytesPerValueByte } from '../store-accounts.ts'
+import type { StoreLogs } from '../store-log.ts'
 import type { ValueStore } from '../value-store.ts'
 import { openSalvagedValues } from './salvage-values.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'

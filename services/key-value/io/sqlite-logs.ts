@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
 import { DatabaseDamage } from '../../../base/io/database.ts'
+import { isWritten } from '../../../features/stores/service/leader/replica.ts'
 import type { Position } from '../../lease.ts'
-import { isWritten } from '../leader/replica.ts'
 import {
   type CopyState,
   compareIds,
@@ -16,7 +16,7 @@ import {
   type Pointer,
   type StoreLog,
   type StoreLogs,
-} from '../leader/store-log.ts'
+} from '../store-log.ts'
 import { LogFile } from './log-file.ts'
 import {
   entryOf,

@@ -23,7 +23,7 @@ import { type Field, fieldValue, withChanges } from '../../../../edge/semantics/
 import { depthField } from '../../../../edge/sites/link-options.ts'
 import type { RouteTable } from '../../../../services/function-files/route-table.ts'
 import type { Host } from '../../../../services/host.ts'
-import { isStorageFailure, storageFailure } from '../../../../services/key-value/api/storage-failure.ts'
+import { isStorageFailure, storageFailure } from '../../../stores/api/storage-failure.ts'
 import type { Lease } from '../process-supervisor.ts'
 import { requestProperties } from '../request-properties.ts'
 import { errorField, idField, routeField, visitField } from '../runtime-fields.ts'
