@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import { addDomains } from './program/domains.ts'
-import { addFunctions } from './program/functions.ts'
+import { addLogs } from './program/functions.ts'
 import { addPublishing } from './program/publish.ts'
 import { addJsonErrors, rootCommand } from './program/root-command.ts'
 import { addRules } from './program/rules.ts'
@@ -13,7 +13,7 @@ export const groupByCommand = new Map([
   ['rollback', addPublishing],
   ['history', addPublishing],
   ['sites', addPublishing],
-  ['logs', addFunctions],
+  ['logs', addLogs],
   ['domain', addDomains],
   ['rule', addRules],
 ])

@@ -5,7 +5,7 @@ import { completionScript, shells } from './completion.ts'
 import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
 import { addFeatures } from './program/feature-commands.ts'
-import { addFunctions } from './program/functions.ts'
+import { addLogs, addTrusted } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHelp } from './program/help.ts'
 import { addKeys } from './program/keys.ts'
@@ -40,8 +40,9 @@ addRules(program)
 addFeatures('sites', program)
 
 program.commandsGroup('Functions of a site:')
-addFunctions(program)
+addLogs(program)
 addFeatures('functions', program)
+addTrusted(program)
 
 program.commandsGroup('Applications and services:')
 addFeatures('applications', program)

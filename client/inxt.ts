@@ -212,48 +212,9 @@ export type { ReplacedKeys, ReplaceKeysRequest } from './theft/replace-keys.ts'
 
 // ## Values, databases and buckets
 
-const data = () => import('../features/stores/client/site-data.ts')
-export const listValues = lazy(data, 'listValues')
-export const getValue = lazy(data, 'getValue')
-export const putValue = lazy(data, 'putValue')
-export const deleteValue = lazy(data, 'deleteValue')
-export const recoverStore = lazy(() => import('../features/stores/client/recover-store.ts'), 'recoverStore')
-export const listDatabases = lazy(data, 'listDatabases')
-export const queryDatabase = lazy(data, 'queryDatabase')
-export const exportDatabase = lazy(data, 'exportDatabase')
-export const importDatabase = lazy(data, 'importDatabase')
-export const exportDatabaseFile = lazy(data, 'exportDatabaseFile')
-export const importDatabaseFile = lazy(data, 'importDatabaseFile')
-export const migrateDatabase = lazy(
-  () => import('../features/stores/client/sql/migrate-database.ts'),
-  'migrateDatabase',
-)
-export const deleteDatabase = lazy(data, 'deleteDatabase')
-const restoring = () => import('../features/stores/client/sql/restore-database.ts')
-export const listRestorePoints = lazy(restoring, 'listRestorePoints')
-export const restoreDatabase = lazy(restoring, 'restoreDatabase')
-export const listObjects = lazy(data, 'listObjects')
-export const downloadObject = lazy(data, 'downloadObject')
-export const getObject = lazy(data, 'getObject')
-export const putObject = lazy(data, 'putObject')
-export const putFolder = lazy(data, 'putFolder')
-export const deleteObject = lazy(data, 'deleteObject')
 const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
-export type { ListedObjects } from '../features/stores/client/site-bucket.ts'
-export type {
-  DatabaseRequest,
-  DataRequest,
-  KeyRange,
-  ObjectRequest,
-  QueryRows,
-  ValueRequest,
-} from '../features/stores/client/site-data.ts'
-export type { ListedValues } from '../features/stores/client/site-values.ts'
-export type { MigratedDatabase, MigrationRequest } from '../features/stores/client/sql/migrate-database.ts'
-export type { RestorePointsRequest, RestoreRequest } from '../features/stores/client/sql/restore-database.ts'
-export type { RestoredDatabase, RestorePoint } from '../services/key-value/api/database-operations.ts'
 export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 
 // ## Secrets

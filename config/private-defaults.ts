@@ -14,7 +14,7 @@ export interface MachineSize {
   readonly diskBytes: number
 }
 
-type NumberName = { [K in SettingName]: Settings[K] extends number ? K : never }[SettingName]
+export type NumberName = { [K in SettingName]: Settings[K] extends number ? K : never }[SettingName]
 
 interface Rule {
   /** The rule in words, for the reference of settings. */
@@ -26,7 +26,7 @@ interface Rule {
 
 /** The rules for the settings of an absent feature are ignored. */
 export const privateRules: { readonly [K in NumberName]?: Rule } & Readonly<
-  Record<`functions.${string}`, Rule>
+  Record<`${'functions' | 'redis'}.${string}`, Rule>
 > = {
   'store.bytesMax': {
     text: '60 % of the disk, up to 256 times the memory',

@@ -2,7 +2,6 @@
 
 import { applicationSource } from '../edge/sites/applications.ts'
 import { features } from '../features/index.ts'
-import { openSiteData } from '../features/stores/edge.ts'
 import { combineServices } from '../services/combine-services.ts'
 import type { DiscoveryService } from '../services/discovery/discovery.ts'
 import { openTunnelOrigins } from '../services/discovery/io/tunnel-origins.ts'
@@ -10,6 +9,7 @@ import { openHandover } from '../services/handover/handover.ts'
 import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'
 import { openKeyValueService } from '../services/key-value/key-value.ts'
+import type { ValueStore } from '../services/key-value/value-store.ts'
 import { shareFullOrigins } from '../services/proxy/io/share-full-origins.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 import { openRequestLog } from '../services/request-log/request-log.ts'
@@ -38,15 +38,16 @@ export async function openServices(
   checks: HealthChecks,
   addRule: AddRule | undefined,
 ): Promise<Service> {
-  const keyValue = await openKeyValueService(host, store => {
+  let stores: Service['stores']
+  const protect = (store: ValueStore): ValueStore => {
     rules.secretStore = store
     return secretsInStore(host)(store)
-  })
-  const proxy = openProxyService(host, keyValue.homeOf)
+  }
+  const keyValue = await openKeyValueService(host, protect, space => stores?.erase(space))
+  const proxy = openProxyService(host, label => stores?.homeOf(label))
   shareFullOrigins(host)
   const tunnelOrigins = openTunnelOrigins(host, discovery.carriers)
   const secrets = openSecrets(host, keyValue)
-  const siteData = await openSiteData(host, keyValue, secrets)
   const opened: Record<string, Service> = {
     payments,
     discovery,
@@ -55,7 +56,6 @@ export async function openServices(
     keyValue,
     tunnelOrigins,
     secrets,
-    siteData,
     handover: await openHandover(host),
     proxy,
     requestLog: openRequestLog(host),
@@ -64,10 +64,12 @@ export async function openServices(
   }
   for (const [name, { load }] of Object.entries(features))
     if (load) opened[name] = await (await load()).open(host, { opened, checks })
+  const added = combineServices(opened)
+  stores = added.stores
   opened['smokeTest'] = openSmokeTest(host, {
-    functions: combineServices(opened).functions,
+    functions: added.functions,
     decryptRuleFile: secrets.decryptRuleFile,
-    targetOf: siteData.targetOf,
+    targetOf: stores?.targetOf,
     rereadSecrets: secrets.store.reread,
   })
   return combineServices(opened)

@@ -3,3 +3,4 @@
 export * as containers from './containers/program.ts'
 export * as ipfs from './ipfs/program.ts'
 export * as partners from './partners/program.ts'
+export * as stores from './stores/program.ts'

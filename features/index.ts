@@ -4,7 +4,8 @@
 import type { Feature } from '../services/feature.ts'
 
 export const features: Readonly<Record<string, Feature>> = {
-  functions: { load: () => import('./functions/edge.ts') },
+  stores: { load: () => import('./stores/edge.ts') },
+  functions: { needs: ['stores'], load: () => import('./functions/edge.ts') },
   containers: { load: () => import('./containers/edge.ts') },
   ipfs: { load: () => import('./ipfs/edge.ts') },
   partners: { standby: () => import('./partners/service/io/open-standby.ts') },

@@ -3,3 +3,4 @@
 export * from './containers/library.ts'
 export * from './ipfs/library.ts'
 export * from './partners/library.ts'
+export * from './stores/library.ts'

@@ -2,3 +2,4 @@
 
 export { operations as containers } from './containers/operations.ts'
 export { operations as partners } from './partners/operations.ts'
+export { operations as stores } from './stores/operations.ts'

@@ -2,3 +2,4 @@
 
 export * as containers from './containers/pages.tsx'
 export * as partners from './partners/pages.tsx'
+export * as stores from './stores/pages.tsx'

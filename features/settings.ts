@@ -3,3 +3,4 @@
 export { settings as containers } from './containers/settings.ts'
 export { settings as functions } from './functions/settings.ts'
 export { settings as ipfs } from './ipfs/settings.ts'
+export { settings as stores } from './stores/settings.ts'

@@ -14,6 +14,7 @@ const parts: Record<Exclude<keyof Service, 'routes'>, true> = {
   requestLog: true,
   acceptClient: true,
   decryptRuleFile: true,
+  stores: true,
   storeReplicas: true,
   tunnels: true,
   connectTunnel: true,

@@ -54,6 +54,7 @@ import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
 import type { Program } from './function-files/load-program.ts'
 import type { AcceptClient } from './io/accept-client.ts'
+import type { MigrationTarget } from './key-value/apply-migrations.ts'
 import type { StoreReplicas } from './monitoring/isolation.ts'
 import type { ProcessMemory } from './process-memory.ts'
 import type { SiteLogs } from './site-logs.ts'
@@ -166,6 +167,13 @@ export interface Service {
     path: string,
     signal: AbortSignal,
   ) => Promise<Uint8Array | undefined>
+  readonly stores?: {
+    /** Returns the live edge that leads a site's stores, also while they sleep. Asks no other edge. */
+    readonly homeOf: (label: string) => string | undefined
+    readonly erase: (space: string) => void
+    /** Returns the live databases and the log of a site. */
+    readonly targetOf: (label: string) => MigrationTarget
+  }
   /** Returns the replicas of each store that this edge knows. */
   readonly storeReplicas?: () => readonly StoreReplicas[]
   readonly tunnels?: {

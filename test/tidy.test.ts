@@ -66,7 +66,6 @@ const mayImport: Record<string, readonly string[]> = {
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
     'services/content/io/agreed-version.ts',
-    'services/key-value',
     'services/payments',
     'services/io',
   ],
@@ -93,7 +92,7 @@ const servicesUsedBy: Record<string, readonly string[]> = {
   recovery: ['backups', 'domains', 'partners', 'team'],
   secrets: ['function-files', 'key-value'],
   selection: ['reputation'],
-  'smoke-test': ['key-value', 'secrets'],
+  'smoke-test': ['function-files', 'key-value', 'secrets'],
 }
 /** Routes, shared types and their texts, which the services and the folders above them may import. */
 const isApi = (path: string): boolean =>

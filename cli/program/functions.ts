@@ -1,22 +1,20 @@
-// `inxt logs`, `inxt secret`, `inxt kv`, `inxt redis` and `inxt trust`: the functions of a site, and their data.
+// `inxt logs`, `inxt secret` and `inxt trust`: what a site prints, and what it entrusts to edges.
 
 import type { Command } from 'commander'
-import { addBucket } from '../../features/stores/commands/bucket-program.ts'
-import { addDatabases, addHome } from '../../features/stores/commands/db-program.ts'
 import { durationMs, shortDurationMs } from './duration-option.ts'
 import {
+  addEnvOption,
   changeCopiesOption,
   example,
   granting,
   onChain,
-  spending,
   trustOption,
   wholeNumber,
   withWallet,
 } from './options.ts'
 import { siteArg } from './publish.ts'
 
-export function addFunctions(program: Command): void {
+export function addLogs(program: Command): void {
   example(
     granting(program.command('logs')),
 
@@ -43,69 +41,16 @@ export function addFunctions(program: Command): void {
     .option('--export <format>', 'with --requests: print all stored requests that match, as jsonl or csv')
     .option('--full-addresses', 'with --requests: do not shorten the addresses of visitors', false)
     .action(async (name, options) => (await import('../commands/request-log/logs.ts')).logs(name, options))
+}
 
-  example(spending(program.command('redis')), 'inxt redis mysite --days 30')
-    .description('print the addresses at which Redis clients reach the store of a site; see also `inxt key`')
-    .argument(...siteArg)
-    .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
-    .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)
-    .option('--revoke', 'revoke all existing passwords of the site with a transaction', false)
-    .option(
-      '--recover',
-      'continue from the newest copy after most edges of the store are permanently lost',
-      false,
-    )
-    .action(async (name, options) =>
-      (await import('../../features/stores/commands/redis.ts')).redis(name, options),
-    )
-  addValues(program)
-  addDatabases(program)
+export function addTrusted(program: Command): void {
   addSecrets(program)
-  for (const group of program.commands.filter(one => /^(kv|db|bucket|secret|redis)$/.test(one.name())))
-    for (const command of group.commands.length > 0 ? group.commands : [group])
-      command.option('--env <name>', 'use the site of this environment, such as mysite-staging')
 
   example(withWallet(onChain(program.command('trust'))), 'inxt trust mysite --edges 192.0.2.1,192.0.2.2')
     .description('show or choose the edges that get the secrets, code, data and keys of a site')
     .argument(...siteArg)
     .option('--edges <list>', "trust only these edges: addresses or keys with commas, or all of today's")
     .action(async (name, options) => (await import('../commands/trust/trust.ts')).trust(name, options))
-}
-
-function addValues(program: Command): void {
-  addBucket(program)
-
-  const kv = program.command('kv').description('read and change the stored values of a site')
-  const keyArg = ['<key>', 'key of the value'] as const
-  const load = () => import('../../features/stores/commands/kv.ts')
-
-  example(granting(kv.command('list')), 'inxt kv list mysite --prefix user:')
-    .description('list the keys')
-    .argument(...siteArg)
-    .option('--prefix <text>', 'only the keys that begin with this text')
-    .option('--after <key>', 'begin after this key')
-    .option('--limit <count>', 'number of keys', wholeNumber, 100)
-    .action(async (name, options) => (await load()).kvList(name, options))
-
-  example(granting(kv.command('get')), 'inxt kv get visits mysite')
-    .description('print a value')
-    .argument(...keyArg)
-    .argument(...siteArg)
-    .action(async (key, name, options) => (await load()).kvGet(key, name, options))
-
-  example(granting(kv.command('put')), 'inxt kv put greeting mysite < greeting.txt')
-    .description('store standard input as a value; an existing key keeps its metadata and its expiry')
-    .argument(...keyArg)
-    .argument(...siteArg)
-    .action(async (key, name, options) => (await load()).kvPut(key, name, options))
-
-  example(granting(kv.command('delete')), 'inxt kv delete greeting mysite')
-    .description('delete a key')
-    .argument(...keyArg)
-    .argument(...siteArg)
-    .action(async (key, name, options) => (await load()).kvDelete(key, name, options))
-
-  addHome(kv)
 }
 
 function addSecrets(program: Command): void {
@@ -150,4 +95,6 @@ function addSecrets(program: Command): void {
     .option(...preview)
     .option(...changeCopiesOption)
     .action(async (key, name, options) => (await load()).secretRemove(key, name, options))
+
+  addEnvOption(secret)
 }

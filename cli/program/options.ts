@@ -176,3 +176,9 @@ export const newKeyOption = [
   'create new keys even if the served zone has others',
   false,
 ] as const
+
+/** Adds --env to a command, or to each of its subcommands. */
+export function addEnvOption(group: Command): void {
+  for (const command of group.commands.length > 0 ? group.commands : [group])
+    command.option('--env <name>', 'use the site of this environment, such as mysite-staging')
+}

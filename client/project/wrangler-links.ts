@@ -2,8 +2,7 @@
 
 import * as v from 'valibot'
 import { type Infer, parse } from '../../base/schema.ts'
-import { isServiceName, type LinkOptions } from '../../edge/sites/link-options.ts'
-import { bucketName } from '../../features/stores/api/objects.ts'
+import { bucketName, isServiceName, type LinkOptions } from '../../edge/sites/link-options.ts'
 import type { SiteDraft } from './site-draft.ts'
 
 const text = v.optional(v.string())

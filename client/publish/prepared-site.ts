@@ -1,7 +1,7 @@
 // Publishes, previews or plans a site whose files are ready: encrypted on request, and otherwise with its migrations.
 
 import { Fault } from '../../base/fault.ts'
-import { withMigrations } from '../../features/stores/client/sql/migrate-first.ts'
+import * as features from '../../features/publishing.ts'
 import { readerLinks } from '../encryption/site-key.ts'
 import { rememberPreview } from '../io/preview-list.ts'
 import { labelOf } from '../operations/signed-request.ts'
@@ -9,6 +9,17 @@ import type { DataChanges } from './data-changes.ts'
 import { type PublicationPlan, planPublication } from './dry-run.ts'
 import { type Preview, previewFolder } from './preview.ts'
 import { type Publication, type PublishRequest, publishFolder } from './publish.ts'
+
+interface PublishingParts {
+  /** Applies the migrations of the site's databases while `publish` runs. */
+  withMigrations?<Result>(
+    request: PublishRequest,
+    options: { readonly isPreview: boolean; readonly onNote: (note: string) => void },
+    publish: (request: PublishRequest, changes: DataChanges) => Promise<Result>,
+  ): Promise<Result>
+}
+
+const { withMigrations }: PublishingParts = features
 
 export interface SiteChoices {
   /** Encrypts the site as `inxt publish --encrypt` does. The URLs of the result contain the key. */
@@ -81,7 +92,7 @@ async function withFinalFolder<Result>(
   const { onNote } = site
   requireClearChoice(site)
   if (!site.encrypt)
-    return site.skipsMigrations || site.imported
+    return site.skipsMigrations || site.imported || withMigrations === undefined
       ? run(site)
       : withMigrations(site, { isPreview, onNote }, run)
   const { readSiteKey, withEncryptedFolder } = await import('../encryption/io/encrypted-folder.ts')

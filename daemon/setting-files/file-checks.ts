@@ -11,7 +11,6 @@ import { mergeTables } from '../../base/merge-tables.ts'
 import type { SettingName, Settings, settingDefinitions } from '../../config/all-settings.ts'
 import { DenyList } from '../../content/deny/deny-list.ts'
 import * as features from '../../features/file-checks.ts'
-import { readServersFile } from '../../features/stores/service/io/servers-file.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { checkWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import {
@@ -84,7 +83,6 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
     },
   },
   'redis.engine': { check: reading(requireProgram), filesIn: ifPath },
-  'redis.serversFile': { check: async file => (await readServersFile(file)).problems, isRequired: always },
   ...mergeTables(features),
   'content.denyLists': {
     async check(file) {

@@ -48,3 +48,8 @@ export function linkErrors(json: Record<string, unknown>, isName: (name: string)
         (key === 'buckets' ? bucketRule : ''),
     )
 }
+
+export const bucketName = v.pipe(
+  v.string(),
+  v.regex(bucketNamePattern, 'must have 3 to 63 lower-case letters, digits and hyphens'),
+)

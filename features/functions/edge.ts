@@ -11,7 +11,7 @@ import { tenureOfSpace } from '../../services/key-value/value-spaces.ts'
 import type { SecretService } from '../../services/secrets/secrets.ts'
 import { siteFiles } from '../../services/site-files.ts'
 import { usageUnits } from '../../services/usage/api/usage.ts'
-import type { SiteData } from '../stores/edge.ts'
+import type { StoreService } from '../stores/edge.ts'
 import { smallValueBytesMax } from '../stores/service/large-values.ts'
 import { followPublications, type PublicationOptions } from './service/follow-publications.ts'
 import { acceptVisits, connectForVisits, wayTo } from './service/io/forwarded-visits.ts'
@@ -27,8 +27,8 @@ import { keysOf } from './service/site-key-values.ts'
 const edgesMax = 8
 
 export async function open(host: Host, { opened }: EdgeParts): Promise<Service> {
-  const { store, values, keysOf: ownKeysOf, homeOf } = opened['keyValue'] as KeyValueService
-  const { objectsOf, databasesOf, targetOf } = opened['siteData'] as SiteData
+  const { store, values } = opened['keyValue'] as KeyValueService
+  const { keysOf: ownKeysOf, objectsOf, databasesOf, stores } = opened['stores'] as StoreService
   const { store: secrets, privateVersions } = opened['secrets'] as SecretService
   const { settings, stack, sites, peers, clock, date, log } = host
   const othersOf = (label: string): readonly Peer[] =>
@@ -46,7 +46,7 @@ export async function open(host: Host, { opened }: EdgeParts): Promise<Service> 
   const schedules = scheduleStore(values, store, tenureOf, date, host.mayBeTestRestore)
   const migrations = new LiveMigrations({
     sites,
-    targetOf,
+    targetOf: stores.targetOf,
     migrationsOf: version => functions.migrationsOf(version),
     date,
   })
@@ -72,7 +72,7 @@ export async function open(host: Host, { opened }: EdgeParts): Promise<Service> 
     migrations,
     elsewhere: others.request,
     shieldOf: opened['proxy']?.proxy?.shieldOf,
-    storeRttMs: label => peers.rttMs(homeOf(label) ?? peers.self),
+    storeRttMs: label => peers.rttMs(stores.homeOf(label) ?? peers.self),
     onShutdownLog: await openShutdownLog(host),
     rules: host.origins,
     isIsolated: sites.isIsolated,

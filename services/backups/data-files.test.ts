@@ -38,7 +38,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/^(daemon|services)\/chain\/|^registry-contract\//, 'chain'],
     [/^services\/certificates\//, 'certificates'],
     [/^(daemon|services)\/gateway\//, 'gateway'],
-    [/^services\/io\/sqlite\//, 'databases'],
+    [/^features\/stores\/sqlite\//, 'databases'],
     [/^content\//, 'blocks'],
     [/\/(replicate-volumes|volume-(?!handlers)\w+|migrate-volumes)\.ts$/, 'hosting/volumes/app'],
     [/\/container-(files|layers|pod)\.ts$/, 'hosting/pods/app'],
@@ -51,6 +51,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
   const sources = [
     'daemon/**/*.ts',
     'services/**/*.ts',
+    'features/stores/sqlite/*.ts',
     'features/*/{edge.ts,service/**/*.ts}',
     'registry-contract/built-in/io/*.ts',
   ]

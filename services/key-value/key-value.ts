@@ -1,18 +1,10 @@
-// The key-value store of sites: where an edge stores values, which edges may read them, and the Redis port.
+// The values that edges replicate for sites, such as their secrets: where an edge stores them, and who may read them.
 
 import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import { homeRoute } from '../../features/stores/service/home-route.ts'
-import type { InternalKeys } from '../../features/stores/service/internal-stores.ts'
-import { openRedis } from '../../features/stores/service/io/open-redis-server.ts'
-import { openStores } from '../../features/stores/service/io/open-stores.ts'
-import type { KeyValues } from '../../features/stores/service/site-keys.ts'
-import type { CheckedStores } from '../../features/stores/service/store-check.ts'
-import { createValueRoutes } from '../../features/stores/service/value-routes.ts'
 import { isTrustedBySite, servesSite } from '../calling-edge.ts'
 import type { Host, Peer, Service } from '../host.ts'
-import type { AcceptClient } from '../io/accept-client.ts'
 import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
 import { formatIncomplete, parseIncomplete } from './former-edges.ts'
@@ -22,6 +14,7 @@ import { createValueExchange, type ValueExchange } from './io/value-exchange.ts'
 import { regainValues, requireIntactValues } from './lost-values.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import { SecretWatch } from './secret-watch.ts'
+import type { StoreLogs } from './store-log.ts'
 import { unsharedRoute } from './unshared-values.ts'
 import {
   inTenure,
@@ -49,20 +42,18 @@ export interface SharedValues extends Service {
 }
 
 export interface KeyValueService extends SharedValues {
-  /** Returns a site's own keys, which are in its store with a leader. */
-  readonly keysOf: (tenure: string) => KeyValues
-  /** Takes a space of one of the `internalKinds`. */
-  readonly internalKeysOf: (space: string) => InternalKeys
-  /** Returns the live edge that leads a site's stores, also while they sleep. Asks no other edge. */
-  readonly homeOf: (label: string) => string | undefined
-  readonly acceptClient: AcceptClient
-  readonly checkedStores: CheckedStores
+  /** The logs of the stores with a leader, which features/stores runs. */
+  readonly logs: StoreLogs
 }
 
-/** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
+/**
+ * `protect` wraps the store of this edge, to encrypt and verify secrets. `erase` deletes a store with a leader. Faults:
+ * config/unreadable, state/locked.
+ */
 export async function openKeyValueService(
   host: Host,
   protect: (store: ValueStore) => ValueStore,
+  erase: (space: string) => void,
 ): Promise<KeyValueService> {
   const { store, logs } = await openValueFiles(host)
   // A lost list of objects is rebuilt from their index, before their blocks pass for unreferenced.
@@ -72,24 +63,8 @@ export async function openKeyValueService(
   const hasMoved = (space: string): boolean =>
     space === tenureOfSpace(space) && Boolean(logs.of(space).pointer?.index)
   const shared = await replicateValues(host, protect(store), createValueExchange, hasMoved)
-  const stores = await openStores(host, logs, shared.values)
-  await removeFormerValues(host, store, { spaces: logs.spaces, moved, erase: stores.erase })
-  const acceptClient = await openRedis(host, stores.attach)
-  return {
-    ...shared,
-    acceptClient,
-    checkedStores: stores.checked,
-    homeOf: stores.homeOf,
-    storeReplicas: stores.replicas,
-    keysOf: stores.keysOf,
-    internalKeysOf: stores.internalKeysOf,
-    routes: {
-      ...stores.routes,
-      ...homeRoute(host, stores.homes),
-      ...createValueRoutes(host, stores.keysOf, stores.isUnused),
-      ...unsharedRoute(host, shared, logs),
-    },
-  }
+  await removeFormerValues(host, store, { spaces: logs.spaces, moved, erase })
+  return { ...shared, logs, routes: unsharedRoute(host, shared, logs) }
 }
 
 /** Joins the store of this edge with those of the others. `hasMoved` says whether keys are in a store with a leader. */

@@ -1,7 +1,6 @@
 // Says which engine a store needs, for a machine whose own engine cannot load the store's snapshot.
 
-import { canRead, sharedFormatMax, valkeyFormatMin } from '../../features/stores/service/leader/engine.ts'
-import { embeddedFormat } from './store-log.ts'
+import { canRead, embeddedFormat, sharedFormatMax, valkeyFormatMin } from './store-log.ts'
 
 export interface MissingEngine {
   /** Completes a sentence about a store: "needs Valkey or Redis, and 192.0.2.1 has no working engine". */

@@ -117,3 +117,6 @@ export class StorageQuota {
     for (const space of this.#stored.spaces()) this.count(space)
   }
 }
+
+/** Room for a snapshot, as much again in changes, and the next snapshot. */
+export const logBytesPerValueByte = 3

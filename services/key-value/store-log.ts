@@ -9,6 +9,7 @@
 // is committed, each edge drops the entries up to `at`.
 
 import * as v from 'valibot'
+import { isFault } from '../../base/fault.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { Position, Vote } from '../lease.ts'
 
@@ -153,3 +154,27 @@ function* entriesOf(log: StoreLog, from: number, to: number): Generator<Entry> {
     yield* entries
   }
 }
+
+/** Returns false if the disk refuses the write. */
+export function isWritten(write: () => void): boolean {
+  try {
+    write()
+    return true
+  } catch (error) {
+    if (isFault(error)) return false
+    throw error
+  }
+}
+
+/** Redis and Valkey share the RDB versions up to this one, and have numbered theirs independently since. */
+export const sharedFormatMax = 11
+
+export const valkeyFormatMin = 80
+
+/** Whether an edge whose engine writes the format `own` can lead a store. */
+export function canRead(own: number, format: number): boolean {
+  const isSameFamily = format <= sharedFormatMax || own >= valkeyFormatMin === format >= valkeyFormatMin
+  return format === embeddedFormat || (own >= format && isSameFamily)
+}
+
+export const storesFile = 'stores.sqlite'

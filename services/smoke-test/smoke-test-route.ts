@@ -39,8 +39,7 @@ interface SmokeTestSources {
   readonly files: SiteFiles
   readonly functions: Pick<FunctionService, 'find' | 'request' | 'programOf'> | undefined
   readonly decryptRuleFile?: Service['decryptRuleFile']
-  /** Returns the live databases and the log of a site. */
-  readonly targetOf: (label: string) => MigrationTarget
+  readonly targetOf: ((label: string) => MigrationTarget) | undefined
   readonly pipeline: () => Handler | undefined
   /** A secret that was set a moment ago must count. */
   readonly rereadSecrets: (label: string) => Promise<unknown>
@@ -170,7 +169,8 @@ export function smokeTestRoute(
     const appliedMigrations: string[] = []
     const missingMigrations: MissingMigrations[] = []
     const restorePoints: { database: string; id: string }[] = []
-    const target = targetOf(label)
+    const target = targetOf?.(label)
+    if (target === undefined) return { appliedMigrations, missingMigrations, restorePoints }
     const onLog: MigrationTarget['onLog'] = line => {
       target.onLog(line)
       // Missing migrations are logged as warnings.

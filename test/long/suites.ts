@@ -234,7 +234,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: '30 active sites on one server with 4 GB of memory, and with 1 GB',
     command: 'test/capacity/main.ts',
     usualS: 652,
-    covers: ['features/functions', 'services/secrets', 'services/key-value'],
+    covers: ['features/functions', 'services/secrets', 'features/stores', 'services/key-value'],
   },
   volumes: {
     summary: 'PostgreSQL on three servers loses no row in restarts, a partition and updates',
@@ -484,14 +484,14 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: '21 usual uses of Redis with their real libraries',
     command: 'test/redis-libraries/run.ts',
     usualS: 43,
-    covers: ['services/key-value'],
+    covers: ['features/stores', 'services/key-value'],
     debian: ['python3-redis', 'python3-django-redis', 'python3-rq', 'python3-kombu'],
   },
   miniflare: {
     summary: "random calls to KV and the Cache API, compared with Cloudflare's simulator",
     command: 'test/bindings/main.ts',
     usualS: 92,
-    covers: ['features/functions', 'services/secrets', 'services/key-value'],
+    covers: ['features/functions', 'services/secrets', 'features/stores', 'services/key-value'],
   },
   fuzz: {
     summary: 'one minute of random inputs for the parsers of DNS',

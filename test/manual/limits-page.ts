@@ -3,7 +3,7 @@
 
 import { quantityText } from '../../base/text/units.ts'
 import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
-import { privateRules } from '../../config/private-defaults.ts'
+import { type NumberName, privateRules } from '../../config/private-defaults.ts'
 
 type NamedAsLimit = Extract<SettingName, `${string}${'Max' | 'PerS' | 'PerHour'}`>
 
@@ -79,8 +79,6 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
     'they are dropped or truncated',
   ],
 }
-
-type NumberName = keyof typeof privateRules & keyof typeof settingDefinitions
 
 /** Returns `page` with a current table. */
 export function limitsPage(page: string): string {

@@ -8,8 +8,6 @@ import { isSystemError, unwritten } from '../../../base/io/file.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import * as features from '../../../features/saved-items.ts'
-import { savedBuckets } from '../../../features/stores/commands/saved-buckets.ts'
-import { savedDatabases } from '../../../features/stores/commands/saved-databases.ts'
 import { standardStream } from '../../../services/backups/io/archive.ts'
 import { copiedSites, copiedZones } from '../../backups/saved-copies.ts'
 import { savedSites } from '../../backups/saved-sites.ts'
@@ -35,11 +33,12 @@ interface Reader {
 
 const readers: Readonly<Record<string, Reader>> = {
   site: { read: async backup => [...(await savedSites(backup)), ...(await copiedSites(backup))] },
-  database: { read: savedDatabases, unpack: (file, _, stack) => unpackBackup(file, false, stack) },
-  bucket: { read: savedBuckets },
   zone: { read: async backup => [...(await savedZones(backup)), ...(await copiedZones(backup))] },
   ...features,
 }
+
+/** The order of the list of contents. Other kinds follow. */
+const firstKinds = ['site', 'database', 'bucket', 'zone']
 
 interface Wanted {
   readonly kind: string
@@ -55,8 +54,11 @@ export async function edgeContents(file: string, options: { json: boolean }): Pr
   await using stack = new AsyncDisposableStack()
   const backup = await unpackBackup(file, false, stack)
   const items: { kind: string; name: string }[] = []
-  for (const [kind, { read, list = read }] of Object.entries(readers))
-    for (const name of (await list(backup, '')).map(item => item.name).sort()) items.push({ kind, name })
+  for (const kind of new Set([...firstKinds, ...Object.keys(readers)])) {
+    const { read, list = read } = readers[kind] ?? {}
+    for (const name of ((await list?.(backup, '')) ?? []).map(item => item.name).sort())
+      items.push({ kind, name })
+  }
   const { createdAt, without, lost } = backup.manifest
   const { suffix } = backup.addresses
   if (lost.length > 0) markFailed()

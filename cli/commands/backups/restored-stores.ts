@@ -5,24 +5,18 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { settingsFrom } from '../../../config/merge-settings.ts'
-import { workingEngine } from '../../../features/stores/service/io/open-engines.ts'
-import { canRead } from '../../../features/stores/service/leader/engine.ts'
-import { storesFile } from '../../../features/stores/service/leader/regain-stores.ts'
 import { storeFormatsIn } from '../../../services/key-value/io/store-formats.ts'
 import { missingEngine } from '../../../services/key-value/missing-engine.ts'
-import { embeddedFormat } from '../../../services/key-value/store-log.ts'
+import { canRead, embeddedFormat, storesFile } from '../../../services/key-value/store-log.ts'
 import { describeSpace } from '../../../services/key-value/value-spaces.ts'
 import { askYesOrNo } from '../../cost-confirmation.ts'
 import { isAttended } from '../../standard-streams.ts'
 import { printWarning } from '../../terminal.ts'
+import { eachPart } from '../edge/server-parts.ts'
 
 /** Returns the format of the engine in PATH. */
-export function installedFormat(): Promise<number> {
-  return workingEngine(settingsFrom([])).then(
-    ({ format, cleanedUp }) => cleanedUp.then(() => format),
-    () => embeddedFormat,
-  )
+export async function installedFormat(): Promise<number> {
+  return (await eachPart(part => part.installedFormat?.()))[0] ?? embeddedFormat
 }
 
 /** Returns a text for people if the edge could not load a store in `data`. `findFormat` is called only if needed. */

@@ -38,6 +38,8 @@ export interface ServerPart {
   beforeStart?(setup: Setup): Promise<boolean>
   confirmOffer?(setup: Setup): Promise<ReportedOffer>
   afterStart?(setup: Setup): Promise<void>
+  /** Returns the format of stores that the engine in PATH writes. */
+  installedFormat?(): Promise<number>
   /** Runs before a backup with volumes is unpacked. */
   prepareVolumes?(isService: boolean): Promise<void>
   /** Runs before the service starts with a restored data folder. */

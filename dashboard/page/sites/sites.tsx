@@ -1,9 +1,6 @@
 // The pages below `#sites`: the list, a new site, and one site with its parts.
 
 import type { VNode } from 'preact'
-import { Databases } from '../../../features/stores/page/databases.tsx'
-import { Objects } from '../../../features/stores/page/objects.tsx'
-import { Values } from '../../../features/stores/page/values.tsx'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, SiteLink } from '../controls/layout.tsx'
@@ -63,27 +60,6 @@ const allParts: readonly SitePart[] = [
     Part: Secrets,
     needs: 'secretNames',
     offer: 'Give secrets to functions, and create keys that publish or purge.',
-  },
-  {
-    name: 'values',
-    title: 'Stored values',
-    Part: Values,
-    needs: 'values',
-    offer: 'Read and change the values that functions store.',
-  },
-  {
-    name: 'databases',
-    title: 'Databases',
-    Part: Databases,
-    needs: 'values',
-    offer: 'Query and restore SQL databases.',
-  },
-  {
-    name: 'objects',
-    title: 'Objects',
-    Part: Objects,
-    needs: 'values',
-    offer: 'Upload and download the files in buckets.',
   },
   ...featureParts,
   {

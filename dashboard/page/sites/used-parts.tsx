@@ -29,8 +29,6 @@ export function useUsedParts(listed: ListedSite, open: string) {
       if (isUsed) for (const part of parts) add(part)
     }
     await find(['origin'], 'origin.read', ({ origins }) => origins.length > 0)
-    // Listing a store would create it, and start its engine.
-    await find(['values', 'databases', 'objects'], 'site.functions', ({ hasFunctions }) => hasFunctions)
     for (const part of featureParts) await part.findUse?.(find, listed)
     if (actions.includes('manage')) await find(['services'], 'service.list', services => services.length > 0)
     if (!actions.includes('secretNames')) return

@@ -3,7 +3,6 @@
 import { mergeTables } from '../../../base/merge-tables.ts'
 import type { InferInput } from '../../../base/schema.ts'
 import * as features from '../../../features/operations.ts'
-import { storageOperations } from '../../../features/stores/operations.ts'
 import { dnssecOperations } from './dnssec.ts'
 import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
@@ -25,7 +24,6 @@ export const operations = {
   ...domainOperations,
   ...domainImportOperations,
   ...dnssecOperations,
-  ...storageOperations,
   ...monitoringOperations,
   ...edgeOperations,
   ...mergeTables(features),

@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { defineRoutes, numberParameter } from '../../../base/api/route.ts'
 import { about, type Infer, wholeNumber } from '../../../base/schema.ts'
-import { bucketNamePattern } from '../../../edge/sites/link-options.ts'
+import { bucketName } from '../../../edge/sites/link-options.ts'
 
 export const readBytesMax = 1024 * 1024
 export const putBytesMax = 256 * 1024 * 1024
@@ -11,10 +11,6 @@ export const putBytesMax = 256 * 1024 * 1024
 const headBytesMax = 128 * 1024
 
 const key = v.pipe(v.string(), v.maxBytes(1024, 'must have at most 1024 bytes'))
-export const bucketName = v.pipe(
-  v.string(),
-  v.regex(bucketNamePattern, 'must have 3 to 63 lower-case letters, digits and hyphens'),
-)
 const bucket = {
   bucket: bucketName,
   isPreview: about(v.boolean(), 'Previews have buckets of their own.'),

@@ -16,7 +16,7 @@ import { entryOf, objectKey, type StoredObject } from '../service/objects/object
 const renamedFolder = '.inxt-renamed'
 const pathErrors = ['EEXIST', 'EISDIR', 'ENOTDIR', 'ENAMETOOLONG', 'EINVAL', 'EILSEQ']
 
-export async function savedBuckets(backup: UnpackedBackup, onlySite?: string): Promise<SavedItem[]> {
+export async function read(backup: UnpackedBackup, onlySite?: string): Promise<SavedItem[]> {
   const items: SavedItem[] = []
   for (const [site, log] of await backup.stores('objects')) {
     if (site !== (onlySite ?? site)) continue

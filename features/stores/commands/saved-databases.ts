@@ -4,11 +4,14 @@ import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { pipeline } from 'node:stream/promises'
-import type { SavedItem, UnpackedBackup } from '../../../cli/backups/unpacked-backup.ts'
+import { type SavedItem, type UnpackedBackup, unpackBackup } from '../../../cli/backups/unpacked-backup.ts'
 import { extractDatabase } from '../service/io/database-files.ts'
 import { exportText } from '../sqlite/exports.ts'
 
-export async function savedDatabases(backup: UnpackedBackup, onlySite?: string): Promise<SavedItem[]> {
+export const unpack = (file: string, _site: string, stack: AsyncDisposableStack) =>
+  unpackBackup(file, false, stack)
+
+export async function read(backup: UnpackedBackup, onlySite?: string): Promise<SavedItem[]> {
   const items: SavedItem[] = []
   const copy = join(backup.scratch.path, 'extracted.sqlite')
   for (const [site, log] of await backup.stores('databases')) {

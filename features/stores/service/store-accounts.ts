@@ -3,7 +3,11 @@
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { Host } from '../../../services/host.ts'
-import { type QuotaHost, StorageQuota } from '../../../services/key-value/storage-quota.ts'
+import {
+  logBytesPerValueByte,
+  type QuotaHost,
+  StorageQuota,
+} from '../../../services/key-value/storage-quota.ts'
 import type { StoreLogs } from '../../../services/key-value/store-log.ts'
 
 /** The limits of one store, as its engine sees them. */
@@ -22,8 +26,6 @@ export interface StoreAccount {
 
 export type AccountHost = QuotaHost & { readonly memory: Pick<Host['memory'], 'isCritical' | 'refuse'> }
 
-/** Room for a snapshot, as much again in changes, and the next snapshot. */
-export const logBytesPerValueByte = 3
 /** A store may grow to this size however short memory is. */
 const smallStoreBytes = 4 * 1024 * 1024
 const shrunkShare = 0.75

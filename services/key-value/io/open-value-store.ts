@@ -2,8 +2,8 @@
 
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import { logBytesPerValueByte } from '../../../features/stores/service/store-accounts.ts'
 import type { Host } from '../../host.ts'
+import { logBytesPerValueByte } from '../storage-quota.ts'
 import type { StoreLogs } from '../store-log.ts'
 import type { ValueStore } from '../value-store.ts'
 import { openSalvagedValues } from './salvage-values.ts'

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually } from '../../../base/io/eventually.ts'
-import { isWritten } from '../../../features/stores/service/leader/replica.ts'
-import { contentOf, type Entry, jsonBytes } from '../store-log.ts'
+import { contentOf, type Entry, isWritten, jsonBytes } from '../store-log.ts'
 import { openSqliteLogs } from './sqlite-logs.ts'
 
 test('a log survives a restart without its unfinished change', async context => {

@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
 import { DatabaseDamage } from '../../../base/io/database.ts'
-import { isWritten } from '../../../features/stores/service/leader/replica.ts'
 import type { Position } from '../../lease.ts'
 import {
   type CopyState,
@@ -13,6 +12,7 @@ import {
   type Entry,
   entryBytesMax,
   entryKinds,
+  isWritten,
   type Pointer,
   type StoreLog,
   type StoreLogs,

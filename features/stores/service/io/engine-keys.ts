@@ -1,8 +1,7 @@
 // Runs the requests of functions in a Valkey or Redis. Functions see its strings, and its hashes as JSON.
 
-import { createClient, RESP_TYPES } from '@redis/client'
 import { fromUtf8 } from '../../../../base/bytes.ts'
-import { Fault } from '../../../../base/fault.ts'
+import type { EngineClient } from '../../../../services/key-value/io/engine-client.ts'
 import { storedKeyBytesMax } from '../../api/values.ts'
 import { type Args, commandsOf, metadataDatabase, metadataPrefix } from '../embedded/engine-commands.ts'
 import { encodeFields } from '../embedded/redis-hashes.ts'
@@ -11,13 +10,6 @@ import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly, smallValueBytesMax } from '../large-values.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { valueDigest } from '../site-keys.ts'
-
-export interface EngineClient {
-  /** Texts are returned as bytes. Faults: store/full, net/unreachable. */
-  send<Reply>(args: Args): Promise<Reply>
-  readonly isOpen: boolean
-  close(): void
-}
 
 /** A list trusts the metadata of large values, because hashing them all would stall the engine. */
 const functions = `local function metadata(key, value)
@@ -74,42 +66,6 @@ export const inMetadataDatabase = (...commands: Args[]): Args[] => [
   ...commands,
   ['SELECT', '0'],
 ]
-
-/** `where` is a URL, or the path of a socket. Fault net/unreachable. */
-export async function connectEngine(where: string): Promise<EngineClient> {
-  const client = createClient({
-    ...(where.startsWith('/')
-      ? { socket: { path: where, tls: false, reconnectStrategy: false } }
-      : { url: where, socket: { reconnectStrategy: false } }),
-    RESP: 2,
-    disableClientInfo: true,
-    commandOptions: { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer }, timeout: undefined as never },
-  })
-  // Each command reports its own failure.
-  await client
-    .on('error', () => {})
-    .connect()
-    .catch(fail)
-  return {
-    send: async <Reply>(args: Args) =>
-      (await client
-        .sendCommand(
-          args.map(arg =>
-            typeof arg === 'string' ? arg : Buffer.from(arg.buffer, arg.byteOffset, arg.length),
-          ),
-        )
-        .catch(fail)) as Reply,
-    get isOpen() {
-      return client.isReady
-    },
-    close: () => void (client.isOpen && client.destroy()),
-  }
-}
-
-function fail(cause: Error): never {
-  if (/^OOM/.test(cause.message)) throw new Fault('store/full', 'the store of the site is full', { cause })
-  throw new Fault('net/unreachable', `the engine of the store fails: ${cause.message}`, { cause })
-}
 
 /** `withPut` are further commands for the transaction of a put. Faults: store/full, net/unreachable. */
 export async function runInEngine(

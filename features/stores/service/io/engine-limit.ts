@@ -4,9 +4,10 @@
 // clients, and the limit in force is the site's own. In a store with both kinds, the edge evicts the clients' keys.
 
 import { isFault, withoutFault } from '../../../../base/fault.ts'
+import type { EngineClient } from '../../../../services/key-value/io/engine-client.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
-import { type EngineClient, runInEngine } from './engine-keys.ts'
+import { runInEngine } from './engine-keys.ts'
 import { KeptKeys } from './kept-keys.ts'
 
 /** Interval between measurements of the engine. Changes of `checkShare` of its limit trigger one sooner. */

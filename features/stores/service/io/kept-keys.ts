@@ -4,8 +4,9 @@
 // member "" says that the list is complete. A store that no Redis client has used needs no list: it evicts nothing.
 // Values without an expiry are listed only once a leader has had an `allkeys-*` policy.
 
+import type { EngineClient } from '../../../../services/key-value/io/engine-client.ts'
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
-import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
+import { inMetadataDatabase } from './engine-keys.ts'
 
 export const listKey = 'inxt:kept'
 /** Scores of the member "", by the values that the list covers. Both are later than any expiry. */

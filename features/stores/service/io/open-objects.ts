@@ -9,8 +9,8 @@ import { dayMs } from '../../../../base/time-units.ts'
 import { blockBytesMax } from '../../../../content/dag/block.ts'
 import { PeerRequests } from '../../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../../../services/host.ts'
-import type { KeyValueService } from '../../../../services/key-value/key-value.ts'
 import { isFormerSpace, isSpaceOf, labelOfSpace } from '../../../../services/key-value/value-spaces.ts'
+import type { InternalKeys } from '../internal-stores.ts'
 import { decode, encode } from '../leader/store-messages.ts'
 import type { ObjectSpace } from '../objects/bucket.ts'
 import { answerMs, copyReply, copyRequest, ObjectCopies, type SiteEdges } from '../objects/object-copies.ts'
@@ -29,7 +29,7 @@ const keptMs = { sold: 30 * dayMs, expired: 120 * dayMs }
 /** Returns the objects of a space. */
 export async function openObjects(
   host: Host,
-  keysOf: KeyValueService['internalKeysOf'],
+  keysOf: (space: string) => InternalKeys,
 ): Promise<(space: string) => ObjectSpace> {
   const { settings, peers, log } = host
   const { objects, referenceHolders } = host.content

@@ -13,7 +13,12 @@ import { signerOfText } from '../../../../registry-contract/signed/signed-text.t
 import type { Host } from '../../../../services/host.ts'
 import { missingEngine } from '../../../../services/key-value/missing-engine.ts'
 import type { ReplicatedValues } from '../../../../services/key-value/replicated-values.ts'
-import { embeddedFormat, type StoreLog, type StoreLogs } from '../../../../services/key-value/store-log.ts'
+import {
+  embeddedFormat,
+  isWritten,
+  type StoreLog,
+  type StoreLogs,
+} from '../../../../services/key-value/store-log.ts'
 import {
   describeSpace,
   internalKinds,
@@ -31,7 +36,6 @@ import { withLargeValues } from '../large-values.ts'
 import { askedMax } from '../leader/create-store.ts'
 import { likelyLeaderOf } from '../leader/home-edge.ts'
 import { regainStores } from '../leader/regain-stores.ts'
-import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
 import type { Reply } from '../redis-protocol.ts'

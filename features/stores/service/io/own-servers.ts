@@ -4,9 +4,9 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { Fault, withoutFault } from '../../../../base/fault.ts'
+import type { EngineClient } from '../../../../services/key-value/io/engine-client.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import { bytesOf } from '../redis-protocol.ts'
-import type { EngineClient } from './engine-keys.ts'
 import { readServersFile, type ServerAddress } from './servers-file.ts'
 
 const answerMs = 5000
@@ -91,7 +91,7 @@ export class OwnServer {
 
 /** A node of a sharded cluster would redirect clients to addresses at which their password is not valid. */
 async function connectUnsharded(url: URL): Promise<EngineClient> {
-  const { connectEngine } = await import('./engine-keys.ts')
+  const { connectEngine } = await import('../../../../services/key-value/io/engine-client.ts')
   const client = await connectEngine(url.href)
   const timer = setTimeout(client.close, answerMs)
   const facts = await client.send<unknown[]>(['HELLO']).catch(withoutFault)

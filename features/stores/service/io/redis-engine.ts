@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { Fault } from '../../../../base/fault.ts'
 import { delay } from '../../../../base/io/clock.ts'
 import { makeProcessFolder } from '../../../../services/io/process-folder.ts'
+import { connectEngine, type EngineClient } from '../../../../services/key-value/io/engine-client.ts'
 import {
   type EngineProcess,
   type EngineProgram,
@@ -14,7 +15,6 @@ import {
 import type { Engine, EngineOptions } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
-import { connectEngine, type EngineClient } from './engine-keys.ts'
 import { EngineLimit } from './engine-limit.ts'
 import { EngineOffsets } from './engine-offsets.ts'
 import { ReplicationStream } from './replication-stream.ts'

@@ -5,8 +5,9 @@
 // change. So every start of an engine looks for them. The changes are logged before those of any client: a copy is
 // valid only as long as nobody has written its key.
 
+import type { EngineClient } from '../../../../services/key-value/io/engine-client.ts'
 import { metadataDatabase } from '../embedded/engine-commands.ts'
-import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
+import { inMetadataDatabase } from './engine-keys.ts'
 import { listKey } from './kept-keys.ts'
 
 /** Maps "<database> <postponed expiry> <key>" to the original expiry. */

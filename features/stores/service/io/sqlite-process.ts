@@ -40,7 +40,9 @@ export interface ProcessOptions {
 const script = fileURLToPath(new URL('../../sqlite/main.ts', import.meta.url))
 const root = join(script, '../../../..')
 /** A build shares code among its entry points, so its whole folder is needed. */
-const codeFolders = script.endsWith('.ts') ? [dirname(script), join(root, 'services/key-value/api')] : [root]
+const codeFolders = script.endsWith('.ts')
+  ? [dirname(script), join(script, '../../api'), join(root, 'services/key-value/api')]
+  : [root]
 const inside = (path: string): string => join('/code', relative(root, path))
 const memoryMb = 512
 /** The limit of the kernel also counts the range that V8 reserves for compiled code. */

@@ -1,7 +1,6 @@
 // Decides the next change of the members of a store. Members stay while they work, because each move copies the store.
 
-import { embeddedFormat } from '../../../../services/key-value/store-log.ts'
-import { canRead } from './engine.ts'
+import { canRead, embeddedFormat } from '../../../../services/key-value/store-log.ts'
 import { membersWanted } from './store-context.ts'
 
 export interface Situation {

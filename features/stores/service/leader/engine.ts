@@ -1,7 +1,6 @@
 // What runs the commands of a store at its leader: a Valkey or Redis process, or the embedded store.
 
 import type { Duplex } from 'node:stream'
-import { embeddedFormat } from '../../../../services/key-value/store-log.ts'
 import type { Leading, Parts } from './append-entries.ts'
 import type { KeyRequest, KeyResult } from './store-messages.ts'
 
@@ -36,14 +35,4 @@ export interface Engines {
   format(): Promise<number>
   /** Faults: net/unreachable, net/limited. */
   open(format: number, options: EngineOptions): Promise<Engine>
-}
-
-/** Redis and Valkey share the RDB versions up to this one, and have numbered theirs independently since. */
-export const sharedFormatMax = 11
-export const valkeyFormatMin = 80
-
-/** Whether an edge whose engine writes the format `own` can lead a store. */
-export function canRead(own: number, format: number): boolean {
-  const isSameFamily = format <= sharedFormatMax || own >= valkeyFormatMin === format >= valkeyFormatMin
-  return format === embeddedFormat || (own >= format && isSameFamily)
 }

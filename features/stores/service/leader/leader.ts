@@ -4,10 +4,12 @@
 import { within } from '../../../../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../../../../base/fault.ts'
 import {
+  canRead,
   compareIds,
   contentOf,
   type Entry,
   embeddedFormat,
+  isWritten,
   jsonBytes,
   type StoreLog,
 } from '../../../../services/key-value/store-log.ts'
@@ -15,10 +17,9 @@ import { isDatabaseSpace, isInternalSpace } from '../../../../services/key-value
 import { commandsOfAll } from '../embedded/engine-commands.ts'
 import { appendSnapshot, type Leading, leaderChanged } from './append-entries.ts'
 import { nextStep } from './choose-members.ts'
-import { canRead } from './engine.ts'
 import { homeOf, withLaterHome } from './home-edge.ts'
 import type { HomeReturn } from './home-return.ts'
-import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
+import { abstainMs, type Effects, type Replica } from './replica.ts'
 import { RunningEngine } from './running-engine.ts'
 import { membersWanted, pause, type StoreContext, witnessesMax } from './store-context.ts'
 import type { StoreReply } from './store-messages.ts'

@@ -4,9 +4,9 @@
 
 import { within } from '../../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../../base/fault.ts'
-import { compareIds, contentOf } from '../../../../services/key-value/store-log.ts'
+import { canRead, compareIds, contentOf } from '../../../../services/key-value/store-log.ts'
 import { isDatabaseSpace } from '../../../../services/key-value/value-spaces.ts'
-import { canRead, type Engine } from './engine.ts'
+import type { Engine } from './engine.ts'
 import { membersWanted, type StoreContext, witnessesMax } from './store-context.ts'
 import type { KeyRequest, KeyResult } from './store-messages.ts'
 import { Survey } from './survey.ts'

@@ -8,6 +8,7 @@ import {
   compareIds,
   isComplete,
   isNewer,
+  isWritten,
   jsonBytes,
   type Pointer,
   type StoreId,
@@ -17,7 +18,6 @@ import { createStore, nextId } from './create-store.ts'
 import { homeOf, storesOfSite, withLaterHome } from './home-edge.ts'
 import { type Leader, layoutOf } from './leader.ts'
 import { LeaderlessReads } from './leaderless-reads.ts'
-import { isWritten } from './replica.ts'
 import { type StoreContext, witnessesMax } from './store-context.ts'
 import { StoreCopy } from './store-copy.ts'
 import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.ts'

@@ -5,12 +5,11 @@ import { withoutFault } from '../../../../base/fault.ts'
 import { salvagePart } from '../../../../base/io/damage-marks.ts'
 import type { DamagedFiles } from '../../../../base/io/damaged-files.ts'
 import { inSlice } from '../../../../base/io/yield.ts'
-import { isComplete } from '../../../../services/key-value/store-log.ts'
+import { isComplete, storesFile } from '../../../../services/key-value/store-log.ts'
 import { describeSpace } from '../../../../services/key-value/value-spaces.ts'
 import type { SiteStores } from './site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from './store-context.ts'
 
-export const storesFile = 'stores.sqlite'
 const wokenAtOnce = 10
 
 /** `allSpaces` has every store that the registered names could have. */

@@ -3,13 +3,13 @@
 // An entry is committed when a majority of the members has it on disk. A learner gets the log without being
 // a member yet.
 
-import { isFault } from '../../../../base/fault.ts'
 import type { Random } from '../../../../base/random.ts'
 import type { Effect, StateMachine } from '../../../../overlay/state-machine.ts'
 import {
   type CopyState,
   type Entry,
   isComplete,
+  isWritten,
   jsonBytes,
   type StoreLog,
 } from '../../../../services/key-value/store-log.ts'
@@ -317,16 +317,5 @@ function newProgress(): Progress {
     sentAt: 0,
     isVoter: false,
     isNeeded: true,
-  }
-}
-
-/** Returns false if the disk refuses the write. */
-export function isWritten(write: () => void): boolean {
-  try {
-    write()
-    return true
-  } catch (error) {
-    if (isFault(error)) return false
-    throw error
   }
 }

@@ -2,9 +2,7 @@
 
 import { within } from '../../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../../base/fault.ts'
-import type { StoreLog } from '../../../../services/key-value/store-log.ts'
-import { embeddedFormat } from '../../../../services/key-value/store-log.ts'
-import { canRead } from './engine.ts'
+import { canRead, embeddedFormat, type StoreLog } from '../../../../services/key-value/store-log.ts'
 import { HomeReturn } from './home-return.ts'
 import { Leader } from './leader.ts'
 import { proveCopy } from './prove-copy.ts'

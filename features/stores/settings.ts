@@ -1,0 +1,29 @@
+// The settings of the engines of stores. config/function-settings.ts has the settings that other parts read too.
+
+import { path, type SettingDefinition } from '../../config/setting-definition.ts'
+
+export const settings = {
+  'redis.processesMax': {
+    default: 64,
+    unit: 'count',
+    min: 1,
+    max: 10_000,
+    description: 'Maximum number of stores whose engine runs at this edge at a time.',
+    advice: 'Each takes about 10 MB, plus the values of its site. It stops after a minute without clients.',
+  },
+  'redis.evictionPolicy': {
+    default: 'noeviction',
+    unit: 'label',
+    pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
+    expected: 'a Redis maxmemory-policy',
+    description: 'Which keys of Redis clients a full store evicts. No policy evicts the values of functions.',
+    advice:
+      'Change it only if all sites use their Redis keys as a cache: locks and sessions are evicted too.',
+  },
+  'redis.serversFile': {
+    ...path,
+    description:
+      'A JSON file that names your own Valkey or Redis server for some sites, such as {"shop": "redis://HOST:6379"}.',
+    advice: 'Give all edges of these sites the same file. The server is then their store.',
+  },
+} as const satisfies Record<string, SettingDefinition>
