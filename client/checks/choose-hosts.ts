@@ -12,9 +12,9 @@ import { hostOf } from '../domains/guard-domain.ts'
 import { openZone } from '../domains/open-zone.ts'
 import { ownDomainsIn } from '../domains/own-domains.ts'
 import { domainsClaimedBy } from '../edges/account-lists.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { EdgeReport } from '../edges/status.ts'
-import { inBatches } from '../payments/paid-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** A host, and the name of the site that it shows. */

@@ -14,7 +14,7 @@ import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { parseQuantity } from '../../registry-contract/sync/parse-answers.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
 import { askEdgeLists, listsFromEdges, mergeEdgeLists } from '../edges/ask-edges.ts'
-import { inBatches } from '../payments/paid-edges.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Candidate, longServingMs } from './choose-name-servers.ts'
 

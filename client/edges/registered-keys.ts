@@ -6,8 +6,8 @@ import { withoutFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
-import { inBatches } from '../payments/paid-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { inBatches } from './in-batches.ts'
 import { provenEdges, withoutAbandoned } from './registry-from-edges.ts'
 
 export const keyOfPeer = (peer: PeerId): string => `0x${toHex(publicKeyOf(peer))}`

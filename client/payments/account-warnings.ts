@@ -7,12 +7,12 @@ import { total } from '../../registry-contract/payments/bills.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { isLow } from '../../registry-contract/payments/funds.ts'
 import { admissionFindings, edgesToAsk, findingText } from '../edges/dwindling-edges.ts'
+import { batchSize, inBatches } from '../edges/in-batches.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { signsSilently } from '../wallet/signs-silently.ts'
 import type { AccountState } from './account-overview.ts'
 import { paidEdgeFindings } from './gone-edges.ts'
 import type { OwnerAccount } from './owner-account.ts'
-import { batchSize, inBatches } from './paid-edges.ts'
 import { findRefusals } from './refused-sites.ts'
 
 /** Edges need a minute to notice that a cause has `ended`. */

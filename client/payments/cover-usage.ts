@@ -8,9 +8,10 @@ import {
   total,
   weekPeriods,
 } from '../../registry-contract/payments/bills.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { overviewOf } from './account-overview.ts'
 import { type AccountChange, type OwnerAccount, requireEdge } from './owner-account.ts'
-import { inBatches, paidEdges } from './paid-edges.ts'
+import { paidEdges } from './paid-edges.ts'
 import { findRefusals } from './refused-sites.ts'
 import { Statements } from './statements.ts'
 

@@ -11,6 +11,7 @@ import { total } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { readDue } from '../../services/payments/billing.ts'
 import { Ledger, ledgerFile, openLedgerFile } from '../../services/payments/io/ledger.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import { identityIn } from '../io/edge-identity.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
@@ -19,7 +20,6 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendSteps } from '../wallet/send-steps.ts'
 import { type Claim, collectsSomething, type Unpaid, unpaidOf } from './claims.ts'
 import { newestTime } from './owner-account.ts'
-import { inBatches } from './paid-edges.ts'
 
 export interface EarningsRequest extends SignedRequest {
   /** The data folder of the edge. */

@@ -27,9 +27,10 @@ import {
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, priceNames, pricesInWords } from '../../registry-contract/payments/prices.ts'
 import { namesHeldBy } from '../edges/account-lists.ts'
+import { batchSize, inBatches } from '../edges/in-batches.ts'
 import { findDead } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { batchSize, examine, inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
+import { examine, type PaidEdge, paidEdges } from './paid-edges.ts'
 
 /** One transaction. */
 export interface AccountChange {

@@ -1,7 +1,6 @@
 // What an owner can know about the edges that may be paid: their entries, their prices, and what others report of them.
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Candidate } from '../../registry-contract/payments/choose-edges.ts'
@@ -9,6 +8,7 @@ import type { EntryOnChain, PaymentContracts } from '../../registry-contract/pay
 import { type Prices, pricesFromJson } from '../../registry-contract/payments/prices.ts'
 import { checkReport } from '../../registry-contract/payments/usage-report.ts'
 import { paymentApi } from '../../services/payments/api/payments.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -16,17 +16,11 @@ export interface PaidEdge extends RegisteredEdge, EntryOnChain {
   readonly address: string
 }
 
-/** Edges read or queried concurrently. */
-export const batchSize = 20
 const timeoutMs = 5000
 /** One of three edges may lie about another one. */
 const peerCount = 3
 /** Score of an unknown edge. */
 const neutralScore = 0.6
-
-export function inBatches<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
-  return mapConcurrently(items, batchSize, work)
-}
 
 /** Returns all registered edges, oldest first. Faults of the chain. */
 export async function paidEdges(chain: OpenChain, contracts: PaymentContracts): Promise<PaidEdge[]> {

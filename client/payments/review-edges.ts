@@ -15,8 +15,9 @@ import {
 } from '../../registry-contract/payments/bills.ts'
 import { usualBeside } from '../../registry-contract/payments/choose-edges.ts'
 import { expectedUntil } from '../../registry-contract/payments/funds.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import type { OwnerAccount } from './owner-account.ts'
-import { inBatches, paidEdges, scoreOf } from './paid-edges.ts'
+import { paidEdges, scoreOf } from './paid-edges.ts'
 import { Statements } from './statements.ts'
 import { recentBills, recompute } from './verify-bills.ts'
 

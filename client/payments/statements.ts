@@ -14,10 +14,11 @@ import {
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { pricesFromJson } from '../../registry-contract/payments/prices.ts'
 import { paymentApi, statementText } from '../../services/payments/api/payments.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { newestTime } from './owner-account.ts'
-import { inBatches, type PaidEdge } from './paid-edges.ts'
+import type { PaidEdge } from './paid-edges.ts'
 
 /** One account's usage as reported by one edge, with the on-chain state of both. */
 export interface Statement {

@@ -13,12 +13,13 @@ import {
 import { type BillSource, billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
 import { nameOwners } from '../edges/account-lists.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { reportIncomplete } from '../edges/incomplete-list.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { newestTime } from './owner-account.ts'
-import { inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
+import { type PaidEdge, paidEdges } from './paid-edges.ts'
 import { type Statement, Statements } from './statements.ts'
 
 export interface VerifiedBill extends SentBill {

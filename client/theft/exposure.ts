@@ -14,9 +14,9 @@ import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { fromLogs } from '../domains/list-domains.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
+import { inBatches } from '../edges/in-batches.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { formatKeyName } from '../keys/key-names.ts'
-import { inBatches } from '../payments/paid-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface Exposure {
