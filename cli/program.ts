@@ -1,8 +1,8 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
+import { addDiscovery, addServices } from '../features/discovery/program.ts'
 import { completionScript, shells } from './completion.ts'
-import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
 import { addFeatures } from './program/feature-commands.ts'
 import { addLogs, addTrusted } from './program/functions.ts'

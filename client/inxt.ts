@@ -227,15 +227,30 @@ export type { ListedSecret, SecretRequest, SetSecretsRequest } from './secrets/s
 
 // ## Services
 
-export const registerService = lazy(() => import('./discovery/register-service.ts'), 'registerService')
-export const forwardService = lazy(() => import('./discovery/forward-service.ts'), 'forwardService')
-export const listServices = lazy(() => import('./discovery/registered-services.ts'), 'listServices')
-export const setServiceState = lazy(() => import('./discovery/registered-services.ts'), 'setServiceState')
-export const removeService = lazy(() => import('./discovery/registered-services.ts'), 'removeService')
-export type { ForwardedService, ForwardRequest } from './discovery/forward-service.ts'
-export type { RegisteredService, RegistrationRequest } from './discovery/register-service.ts'
-export type { ServiceRequest, ServicesRequest } from './discovery/registered-services.ts'
-export type { OfferRequest } from './discovery/registration-steps.ts'
+export const registerService = lazy(
+  () => import('../features/discovery/client/register-service.ts'),
+  'registerService',
+)
+export const forwardService = lazy(
+  () => import('../features/discovery/client/forward-service.ts'),
+  'forwardService',
+)
+export const listServices = lazy(
+  () => import('../features/discovery/client/registered-services.ts'),
+  'listServices',
+)
+export const setServiceState = lazy(
+  () => import('../features/discovery/client/registered-services.ts'),
+  'setServiceState',
+)
+export const removeService = lazy(
+  () => import('../features/discovery/client/registered-services.ts'),
+  'removeService',
+)
+export type { ForwardedService, ForwardRequest } from '../features/discovery/client/forward-service.ts'
+export type { RegisteredService, RegistrationRequest } from '../features/discovery/client/register-service.ts'
+export type { ServiceRequest, ServicesRequest } from '../features/discovery/client/registered-services.ts'
+export type { OfferRequest } from '../features/discovery/client/registration-steps.ts'
 
 // ## Domains and their records
 

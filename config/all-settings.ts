@@ -4,13 +4,13 @@
 // the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
 import { mergeTables } from '../base/merge-tables.ts'
+import { discoverySettings } from '../features/discovery/settings.ts'
 import * as features from '../features/settings.ts'
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'
 import { chainSettings } from './chain-settings.ts'
 import { clientSettings } from './client-settings.ts'
 import { contentSettings } from './content-settings.ts'
-import { discoverySettings } from './discovery-settings.ts'
 import { dnsSettings } from './dns-settings.ts'
 import { domainSettings } from './domain-settings.ts'
 import { edgeSettings } from './edge-settings.ts'

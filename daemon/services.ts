@@ -1,10 +1,10 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
 import { applicationSource } from '../edge/sites/applications.ts'
+import type { DiscoveryService } from '../features/discovery/service/discovery.ts'
+import { openTunnelOrigins } from '../features/discovery/service/io/tunnel-origins.ts'
 import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
-import type { DiscoveryService } from '../services/discovery/discovery.ts'
-import { openTunnelOrigins } from '../services/discovery/io/tunnel-origins.ts'
 import { openHandover } from '../services/handover/handover.ts'
 import type { HealthChecks } from '../services/health/health-checks.ts'
 import type { Host, Service } from '../services/host.ts'

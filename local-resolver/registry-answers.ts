@@ -11,6 +11,7 @@ import { isFault } from '../base/fault.ts'
 import { memoize } from '../base/memoize.ts'
 import type { Meter } from '../base/meter.ts'
 import { followedSource } from '../content/ipfs/content-path.ts'
+import type { SiteServices } from '../features/discovery/resolver/site-services.ts'
 import { createResponder, type Respond, type ResponderOptions } from '../resolver/authoritative/responder.ts'
 import { classes, rcodes } from '../resolver/wire/codes.ts'
 import { reasons } from '../resolver/wire/extended-dns-error.ts'
@@ -26,7 +27,6 @@ import type { Proven } from './edge-proofs.ts'
 import type { Resolution } from './recursive/recursor.ts'
 import { localResolution } from './recursive/responder.ts'
 import type { RegistryNames } from './registry-names.ts'
-import type { SiteServices } from './site-services.ts'
 
 type NearEdge = EdgeAddress & Pick<ListableEdge, 'peerKey'> & { readonly rttMs?: number | undefined }
 

@@ -10,26 +10,26 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { realClock } from '../base/io/clock.ts'
-import { keepRegistered } from '../client/discovery/keep-registered.ts'
-import { openMachineKey } from '../client/discovery/machine-key.ts'
+import { callRoute } from '../edge/testing-routes.ts'
+import { discoveryApi } from '../features/discovery/api.ts'
+import { keepRegistered } from '../features/discovery/client/keep-registered.ts'
+import { openMachineKey } from '../features/discovery/client/machine-key.ts'
 import {
   listServices,
   openRegistrar,
   type ServiceRequest,
   setServiceState,
-} from '../client/discovery/registered-services.ts'
-import { serviceFolder } from '../client/discovery/settings-folder.ts'
-import { callRoute } from '../edge/testing-routes.ts'
-import { createAcceptance } from '../services/discovery/accept-registrations.ts'
-import { discoveryApi } from '../services/discovery/api.ts'
-import { createCatalogue } from '../services/discovery/choose-instances.ts'
-import { admissionText } from '../services/discovery/discovery-admission.ts'
-import { discoveryRoutes } from '../services/discovery/discovery-api.ts'
-import { defaultLimits, ServiceTable } from '../services/discovery/instance-table.ts'
-import type { RegisteredInstance } from '../services/discovery/read-registration.ts'
-import { placeholder } from '../services/discovery/removals.ts'
-import { owner } from '../services/discovery/testing-registrations.ts'
-import { Changes } from '../services/discovery/wait-for-changes.ts'
+} from '../features/discovery/client/registered-services.ts'
+import { serviceFolder } from '../features/discovery/client/settings-folder.ts'
+import { createAcceptance } from '../features/discovery/service/accept-registrations.ts'
+import { createCatalogue } from '../features/discovery/service/choose-instances.ts'
+import { admissionText } from '../features/discovery/service/discovery-admission.ts'
+import { discoveryRoutes } from '../features/discovery/service/discovery-api.ts'
+import { defaultLimits, ServiceTable } from '../features/discovery/service/instance-table.ts'
+import type { RegisteredInstance } from '../features/discovery/service/read-registration.ts'
+import { placeholder } from '../features/discovery/service/removals.ts'
+import { owner } from '../features/discovery/service/testing-registrations.ts'
+import { Changes } from '../features/discovery/service/wait-for-changes.ts'
 
 const kind = { domain: 'mysite', type: '_http._tcp' }
 const hourMs = 3_600_000

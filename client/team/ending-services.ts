@@ -1,9 +1,9 @@
 // Finds the services that end with a member. Edges do not show those with an access list.
 
 import { withoutFault } from '../../base/fault.ts'
-import { registrationEntry } from '../../services/discovery/read-registration.ts'
-import { parseRecordText } from '../../services/discovery/record-text.ts'
-import { nearestEdge, readServices } from '../discovery/edge-requests.ts'
+import { nearestEdge, readServices } from '../../features/discovery/client/edge-requests.ts'
+import { registrationEntry } from '../../features/discovery/service/read-registration.ts'
+import { parseRecordText } from '../../features/discovery/service/record-text.ts'
 import { inBatches } from '../edges/in-batches.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'

@@ -1,10 +1,10 @@
 // The services that need no zones. They open first because names get records from discovery, which refuses unpaid
 // sites.
 
+import { type DiscoveryService, openDiscovery } from '../../features/discovery/service/discovery.ts'
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { agreedViews } from '../../services/access/agreed-calls.ts'
 import { operatorKey } from '../../services/chain/operator-key.ts'
-import { type DiscoveryService, openDiscovery } from '../../services/discovery/discovery.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
 import { HealthChecks } from '../../services/health/health-checks.ts'
 import type { BaseHost } from '../../services/host.ts'

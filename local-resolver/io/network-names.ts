@@ -13,13 +13,14 @@ import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
+import { discoveryApi } from '../../features/discovery/api.ts'
+import type { SiteServices } from '../../features/discovery/resolver/site-services.ts'
 import { type Addresses, networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
 import type { ProofTarget } from '../../registry-contract/proofs/name-proof.ts'
 import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/header-sources.ts'
 import { agreedVersion } from '../../services/content/io/agreed-version.ts'
-import { discoveryApi } from '../../services/discovery/api.ts'
 import { createAttestation, createAttesterClient } from '../../services/names/io/attesters.ts'
 import { proofsAt } from '../../services/names/name-records.ts'
 import type { ResolverStatus } from '../api/status.ts'
@@ -32,7 +33,6 @@ import {
 } from '../registry-answers.ts'
 import { RegistryNames } from '../registry-names.ts'
 import { SiteEdges } from '../site-edges.ts'
-import type { SiteServices } from '../site-services.ts'
 import { type AttesterReader, openAttesters } from './known-attesters.ts'
 import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
 import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
@@ -78,7 +78,7 @@ function loadedWhenAsked(request: (site: string) => Promise<readonly Uint8Array[
   let loaded: SiteServices | undefined
   return {
     async load(site, publishers) {
-      const { createSiteServices } = await import('../site-services.ts')
+      const { createSiteServices } = await import('../../features/discovery/resolver/site-services.ts')
       loaded ??= createSiteServices({ request, now: realClock.now, wallNow: Date.now })
       await loaded.load(site, publishers)
     },

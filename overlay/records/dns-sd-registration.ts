@@ -46,7 +46,7 @@ const schema = v.object({
   edge: matching(/^([1-9A-HJ-NP-Za-km-z]{52})?$/),
   /** Whether `edge` found the service on its local network, so that it is reachable only while that edge is up. */
   isTied: v.boolean(),
-  /** The owner permits the publisher to register the service (services/discovery/discovery-admission.ts). */
+  /** The owner permits the publisher to register the service (features/discovery/service/discovery-admission.ts). */
   admission: v.object({ untilAt: between(1 - 8.64e15, 8.64e15 - 1), signature: hex(65) }),
 })
 export type Registration = Infer<typeof schema>

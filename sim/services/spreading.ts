@@ -3,7 +3,7 @@
 import { assert } from '../../base/fault.ts'
 import { Heap } from '../../base/heap.ts'
 import { integerBelow, type Random, sample, seededRandom } from '../../base/random.ts'
-import { GossipQueue, spreading } from '../../services/discovery/gossip-queue.ts'
+import { GossipQueue, spreading } from '../../features/discovery/service/gossip-queue.ts'
 
 export interface SpreadingOptions {
   readonly seed: number

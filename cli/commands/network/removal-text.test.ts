@@ -4,8 +4,12 @@ import { servicesBy } from '../../../client/team/ending-services.ts'
 import type { KnownSecrets } from '../../../client/team/known-secrets.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
 import type { RemovalPlan } from '../../../client/team/remove-member.ts'
-import { recordText } from '../../../services/discovery/record-text.ts'
-import { owner, signedRegistration, stranger } from '../../../services/discovery/testing-registrations.ts'
+import { recordText } from '../../../features/discovery/service/record-text.ts'
+import {
+  owner,
+  signedRegistration,
+  stranger,
+} from '../../../features/discovery/service/testing-registrations.ts'
 import { removalLines } from './removal-text.ts'
 
 const plan: RemovalPlan = {

@@ -110,7 +110,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
   const { listeners, settings } = running
   const forwards = forwardRules(settings.forward)
   if (network !== undefined) {
-    const { startResolverProxy } = await import('../discovery/resolver-discovery-proxy.ts')
+    const { startResolverProxy } = await import('../../../features/discovery/resolver/discovery-proxy.ts')
     stack.use(startResolverProxy(network, log))
   }
   const suffix = network?.addresses.suffix

@@ -1,13 +1,13 @@
 // The pages below `#sites`: the list, a new site, and one site with its parts.
 
 import type { VNode } from 'preact'
+import { Services } from '../../../features/discovery/pages.tsx'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Message, Problem } from '../controls/states.tsx'
-import { Services } from '../discovery/services.tsx'
 import { featureParts } from '../feature-pages.tsx'
 import { sentenceText } from '../format-text.ts'
 import type { SitePart } from '../page-parts.tsx'

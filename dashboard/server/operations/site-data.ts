@@ -1,9 +1,9 @@
 // Operations on what a site stores and runs: secrets, its application and its services.
 
 import * as v from 'valibot'
-import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
 import { requireYes } from '../../../client/operations/signed-request.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../../../client/secrets/site-secrets.ts'
+import { listServices, removeService } from '../../../features/discovery/client/registered-services.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */
