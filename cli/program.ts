@@ -1,7 +1,6 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
-import { addDiscovery, addServices } from '../features/discovery/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDomains } from './program/domains.ts'
 import { addFeatures } from './program/feature-commands.ts'
@@ -46,8 +45,6 @@ addTrusted(program)
 
 program.commandsGroup('Applications and services:')
 addFeatures('applications', program)
-addServices(program)
-addDiscovery(program)
 
 program.commandsGroup('Domains:')
 addDomains(program)

@@ -225,33 +225,6 @@ export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
 export type { ListedSecret, SecretRequest, SetSecretsRequest } from './secrets/site-secrets.ts'
 
-// ## Services
-
-export const registerService = lazy(
-  () => import('../features/discovery/client/register-service.ts'),
-  'registerService',
-)
-export const forwardService = lazy(
-  () => import('../features/discovery/client/forward-service.ts'),
-  'forwardService',
-)
-export const listServices = lazy(
-  () => import('../features/discovery/client/registered-services.ts'),
-  'listServices',
-)
-export const setServiceState = lazy(
-  () => import('../features/discovery/client/registered-services.ts'),
-  'setServiceState',
-)
-export const removeService = lazy(
-  () => import('../features/discovery/client/registered-services.ts'),
-  'removeService',
-)
-export type { ForwardedService, ForwardRequest } from '../features/discovery/client/forward-service.ts'
-export type { RegisteredService, RegistrationRequest } from '../features/discovery/client/register-service.ts'
-export type { ServiceRequest, ServicesRequest } from '../features/discovery/client/registered-services.ts'
-export type { OfferRequest } from '../features/discovery/client/registration-steps.ts'
-
 // ## Domains and their records
 
 const releases = () => import('./domains/release-domains.ts')

@@ -4,7 +4,6 @@
 // the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
 import { mergeTables } from '../base/merge-tables.ts'
-import { discoverySettings } from '../features/discovery/settings.ts'
 import * as features from '../features/settings.ts'
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'
@@ -31,7 +30,6 @@ export const settingDefinitions = {
   ...cacheSettings,
   ...siteSettings,
   ...functionSettings,
-  ...discoverySettings,
   ...certificateSettings,
   ...contentSettings,
   ...ipfsSettings,

@@ -1,8 +1,6 @@
 // The list of the services of an edge. CONTRIBUTING.md explains how to add one.
 
 import { applicationSource } from '../edge/sites/applications.ts'
-import type { DiscoveryService } from '../features/discovery/service/discovery.ts'
-import { openTunnelOrigins } from '../features/discovery/service/io/tunnel-origins.ts'
 import { features } from '../features/index.ts'
 import { combineServices } from '../services/combine-services.ts'
 import { openHandover } from '../services/handover/handover.ts'
@@ -25,7 +23,7 @@ import { trustRoutes } from '../services/trust/trust-routes.ts'
 /** Services that take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
 type EarlyServices = Readonly<{
   payments: Service
-  discovery: DiscoveryService
+  discovery: Service
   domains: Service
   trust: SiteTrust | undefined
 }>
@@ -46,7 +44,6 @@ export async function openServices(
   const keyValue = await openKeyValueService(host, protect, space => stores?.erase(space))
   const proxy = openProxyService(host, label => stores?.homeOf(label))
   shareFullOrigins(host)
-  const tunnelOrigins = openTunnelOrigins(host, discovery.carriers)
   const secrets = openSecrets(host, keyValue)
   const opened: Record<string, Service> = {
     payments,
@@ -54,7 +51,6 @@ export async function openServices(
     domains,
     trust: trust ? { routes: trustRoutes(host, trust) } : {},
     keyValue,
-    tunnelOrigins,
     secrets,
     handover: await openHandover(host),
     proxy,

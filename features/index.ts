@@ -7,6 +7,7 @@ export const features: Readonly<Record<string, Feature>> = {
   stores: { load: () => import('./stores/edge.ts') },
   functions: { needs: ['stores'], load: () => import('./functions/edge.ts') },
   containers: { load: () => import('./containers/edge.ts') },
+  discovery: { early: () => import('./discovery/edge.ts'), load: () => import('./discovery/edge.ts') },
   ipfs: { load: () => import('./ipfs/edge.ts') },
   partners: { standby: () => import('./partners/service/io/open-standby.ts') },
 }

@@ -11,7 +11,6 @@ import { isFault } from '../base/fault.ts'
 import { memoize } from '../base/memoize.ts'
 import type { Meter } from '../base/meter.ts'
 import { followedSource } from '../content/ipfs/content-path.ts'
-import type { SiteServices } from '../features/discovery/resolver/site-services.ts'
 import { createResponder, type Respond, type ResponderOptions } from '../resolver/authoritative/responder.ts'
 import { classes, rcodes } from '../resolver/wire/codes.ts'
 import { reasons } from '../resolver/wire/extended-dns-error.ts'
@@ -20,6 +19,7 @@ import { foldCase, isWithin, labelsOf, type Name, parentOf, parseName } from '..
 import { withUnsignedServices } from '../resolver/zone/dns-sd-zones.ts'
 import type { EdgeAddress, Server } from '../resolver/zone/edge-name-servers.ts'
 import { siteAlpn } from '../resolver/zone/edge-tls.ts'
+import type { Names } from '../resolver/zone/registered-names.ts'
 import { rrsetsOf } from '../resolver/zone/rrset.ts'
 import { reservedLabels, siteTypes } from '../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
@@ -30,6 +30,16 @@ import type { RegistryNames } from './registry-names.ts'
 
 type NearEdge = EdgeAddress & Pick<ListableEdge, 'peerKey'> & { readonly rttMs?: number | undefined }
 
+/** The services below the sites of a network. */
+export interface SiteServices {
+  /**
+   * Resolves when the services of a site are known. `publishers` are the accounts that may register them. Rejects with
+   * the Fault of the request if nothing is known.
+   */
+  load(site: string, publishers: readonly string[]): Promise<void>
+  readonly service: NonNullable<Names['service']>
+}
+
 export interface RegistryAnswersOptions {
   readonly suffix: string
   readonly names: RegistryNames
@@ -37,7 +47,7 @@ export interface RegistryAnswersOptions {
   readonly zones?: { load(label: string): Promise<void>; zones(): readonly Zone[] }
   /** Answers in place of `zones` if the network withholds them, and else returns undefined. */
   readonly queryEdges?: (name: Name, type: number) => Promise<Message> | undefined
-  readonly services?: SiteServices
+  readonly services?: SiteServices | undefined
   readonly gateway?: { address(): EdgeAddress; isReachedBy(client: string): boolean } | undefined
   /** Returns the live edges, or those that DNS names for `site`, the nearest first. It never waits. */
   readonly near: (site?: string) => readonly NearEdge[]

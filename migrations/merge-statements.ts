@@ -3,12 +3,13 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { Fault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
 import { writeMark } from '../base/io/damage-marks.ts'
 import { deletedText } from '../base/io/damaged-files.ts'
 import { isLost } from '../base/io/file-inventory.ts'
 import { readState, writeState } from '../base/io/state-file.ts'
-import { labelled } from '../features/discovery/service/io/private-registrations.ts'
+import { parseRegistrationKey } from '../overlay/records/dns-sd-registration.ts'
+import { decodeRecord } from '../overlay/records/record.ts'
 import { networkIdOf } from '../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
 import { noteSchema, storedNote } from '../services/publish/note-statements.ts'
@@ -29,7 +30,7 @@ export const mergeStatements: Migration = async old => {
   await merge(old, 'device-previews.json', 'versions', parseSaved)
   await merge(old, 'pins.json', 'pins', json => (v.is(pins, json) ? json.notes : undefined))
   await merge(old, 'private-services.json', 'services', json =>
-    v.is(services, json) ? labelled(json.records) : undefined,
+    v.is(services, json) ? json.records.flatMap(withSite) : undefined,
   )
   await merge(old, 'kept-versions.json', 'versions', async json => {
     if (!v.is(versions, json)) return undefined
@@ -40,6 +41,16 @@ export const mergeStatements: Migration = async old => {
       notes.map(note => [label, storedNote(networkIdOf(addresses), label, owner, note)] as const),
     )
   })
+}
+
+/** A registration that cannot be read is dropped. */
+function withSite(text: string): Labelled<string>[] {
+  try {
+    const place = parseRegistrationKey(decodeRecord(Buffer.from(text, 'base64url')).key)
+    return place ? [[place.domain.split('.').at(-1)!, text]] : []
+  } catch (error) {
+    return withoutFault(error) ?? []
+  }
 }
 
 async function merge(

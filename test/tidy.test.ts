@@ -62,7 +62,6 @@ const mayImport: Record<string, readonly string[]> = {
     'overlay',
     'registry-contract',
     'resolver',
-    'features/discovery/service',
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
     'services/content/io/agreed-version.ts',

@@ -1,11 +1,13 @@
 // The services that need no zones. They open first because names get records from discovery, which refuses unpaid
 // sites.
 
-import { type DiscoveryService, openDiscovery } from '../../features/discovery/service/discovery.ts'
+import { features } from '../../features/index.ts'
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { agreedViews } from '../../services/access/agreed-calls.ts'
 import { operatorKey } from '../../services/chain/operator-key.ts'
+import { type DiscoveryPart, noDiscovery } from '../../services/early-parts.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
+import type { EarlyOpeners } from '../../services/feature.ts'
 import { HealthChecks } from '../../services/health/health-checks.ts'
 import type { BaseHost } from '../../services/host.ts'
 import { openPayments, type PaymentPart } from '../../services/payments/payments.ts'
@@ -26,7 +28,7 @@ export interface EarlyServices {
   /** Whether the visitors of a site are refused because its owner has not paid. */
   readonly isUnpaid: (label: string) => boolean
   readonly checks: HealthChecks
-  readonly discovery: DiscoveryService
+  readonly discovery: DiscoveryPart
 }
 
 type Needs = BaseParts & Pick<CoreParts, 'events' | 'targets'>
@@ -34,6 +36,8 @@ type Needs = BaseParts & Pick<CoreParts, 'events' | 'targets'>
 export async function openEarlyServices(context: ServiceContext, core: Needs): Promise<EarlyServices> {
   const { addresses, endpoints } = core.chain
   const host = createBaseHost(context, core)
+  const early: EarlyOpeners = {}
+  for (const feature of Object.values(features)) Object.assign(early, await feature.early?.())
   const payments = await openPayments(host, {
     addresses,
     endpoints,
@@ -64,6 +68,6 @@ export async function openEarlyServices(context: ServiceContext, core: Needs): P
   siteRules.onChange((labels = []) => secretsChanged?.(() => labels))
   const checks = await HealthChecks.open(host)
   core.targets.readFrom(() => checks.list())
-  const discovery = await openDiscovery(host, isUnpaid, checks)
+  const discovery = (await early.openDiscovery?.(host, isUnpaid, checks)) ?? noDiscovery
   return { host, payments, siteRules, trust, admission, isUnpaid, checks, discovery }
 }

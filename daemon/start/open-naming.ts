@@ -121,7 +121,7 @@ export async function openNaming(
     namedFor: name => admission.named.of(labelOf(name) ?? ''),
     carriersOf(name) {
       if (partners?.isMirrored(name)) return network.liveEdges().map(({ address }) => address)
-      if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels.addressesOf(name)
+      if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels?.addressesOf(name) ?? []
       // The host of an edge has a certificate that only this edge gets.
       const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === name)
       return edge === undefined ? [] : [edge.address]

@@ -5,6 +5,7 @@ import { Table } from '../../dashboard/page/controls/layout.tsx'
 import { OperationButton } from '../../dashboard/page/controls/operation-button.tsx'
 import { Empty, InTerminal } from '../../dashboard/page/controls/states.tsx'
 import { timeText } from '../../dashboard/page/format-text.ts'
+import type { FeaturePages } from '../../dashboard/page/page-parts.tsx'
 import type { SiteProps } from '../../dashboard/page/sites/site-state.tsx'
 import { State } from '../../dashboard/page/sites/state-badge.tsx'
 import { ReadCard, useOperation } from '../../dashboard/page/wallet/use-operation.tsx'
@@ -13,7 +14,21 @@ import type { ResultOf } from '../../dashboard/server/operations/all-operations.
 
 type Service = ResultOf<'service.list'>[number]
 
-export function Services({ site: { name, actions } }: SiteProps) {
+export const siteParts: Required<FeaturePages>['siteParts'] = [
+  {
+    name: 'services',
+    title: 'Apps and services',
+    position: 81,
+    Part: Services,
+    offer: 'See the containers and services that run under this name.',
+    async findUse(find, { actions }) {
+      if (actions.includes('manage'))
+        await find(['services'], 'service.list', services => services.length > 0)
+    },
+  },
+]
+
+function Services({ site: { name, actions } }: SiteProps) {
   return actions.includes('manage') ? <ServiceList name={name} /> : null
 }
 

@@ -15,7 +15,12 @@ const allowOption = repeatable(
 )
 const underOption = ['--under <domain>', 'site, or a domain below it, such as lab.mysite'] as const
 
-export function addServices(program: Command): void {
+export function applications(program: Command): void {
+  addServices(program)
+  addDiscovery(program)
+}
+
+function addServices(program: Command): void {
   const service = program
     .command('service')
     .description('register services of this machine below a site, and list those of others')
@@ -94,7 +99,7 @@ export function addServices(program: Command): void {
     .action(async (name, options) => (await load()).serviceMaintenance(name, options))
 }
 
-export function addDiscovery(program: Command): void {
+function addDiscovery(program: Command): void {
   const discovery = program
     .command('discovery')
     .description('publish the printers and other services of a local network below a site')

@@ -2,7 +2,7 @@
 
 import type { SettingDefinition } from '../../config/setting-definition.ts'
 
-export const discoverySettings = {
+export const settings = {
   'discovery.carriedMax': {
     default: 100,
     unit: 'count',

@@ -4,17 +4,14 @@ import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { openOnce } from '../../base/concurrency/open-once.ts'
 import { within } from '../../base/concurrency/within.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import type { Log } from '../../base/io/log.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
-import { discoveryApi } from '../../features/discovery/api.ts'
-import type { SiteServices } from '../../features/discovery/resolver/site-services.ts'
 import { type Addresses, networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
@@ -32,10 +29,11 @@ import {
   withoutProof,
 } from '../registry-answers.ts'
 import { RegistryNames } from '../registry-names.ts'
+import { resolverPart } from '../resolver-part.ts'
 import { SiteEdges } from '../site-edges.ts'
 import { type AttesterReader, openAttesters } from './known-attesters.ts'
 import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
-import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
+import { createEdgeTimes, type MeasuredEdge } from './measure-edges.ts'
 import { reachesGateway } from './other-devices.ts'
 import type { PublishedZones } from './published-zones.ts'
 import { openSavedNames } from './saved-names.ts'
@@ -69,38 +67,7 @@ export interface NetworkNames extends RegistryAnswers {
 const namesShown = 20
 const edgesShown = 12
 const recordsMs = 2000
-/** Number of edges tried in sequence for a site's services. */
-const edgesAsked = 3
 const zonesBytesMax = 64 * 1024 * 1024
-
-/** Most people ask for no services, and the check of signatures needs memory. */
-function loadedWhenAsked(request: (site: string) => Promise<readonly Uint8Array[]>): SiteServices {
-  let loaded: SiteServices | undefined
-  return {
-    async load(site, publishers) {
-      const { createSiteServices } = await import('../../features/discovery/resolver/site-services.ts')
-      loaded ??= createSiteServices({ request, now: realClock.now, wallNow: Date.now })
-      await loaded.load(site, publishers)
-    },
-    service: (...name) => loaded?.service(...name),
-  }
-}
-
-/** Reads from the nearest edge that answers. Throws Fault `net/unreachable`. */
-async function readRegistrations(edges: readonly EdgeTime[], site: string): Promise<readonly Uint8Array[]> {
-  let failure: unknown = new Fault('net/unreachable', 'no edge answers')
-  for (const { edge } of edges.slice(0, edgesAsked)) {
-    try {
-      const call = { params: { domain: site }, query: { records: 'all' }, timeoutMs: recordsMs }
-      const { records = [] } = await callEdge(edge, discoveryApi.services, call)
-      return records.map(text => Buffer.from(text, 'base64url'))
-    } catch (error) {
-      if (!isFault(error)) throw error
-      failure = error
-    }
-  }
-  throw failure
-}
 
 /** If there is a gateway, the hosts of sites have its address. Faults: net/port-taken, config/*. */
 export async function openNetworkNames(
@@ -206,7 +173,7 @@ export async function openNetworkNames(
   }
   const siteEdges = siteEdgesAmong(suffix, edges, () => near().map(({ edge }) => edge))
   const { answer } = createRegistryAnswers({
-    services: loadedWhenAsked(site => readRegistrations(near(), site)),
+    services: resolverPart?.siteServices(() => near().map(({ edge }) => edge)),
     queryEdges: (name, type) => withheld?.query(name, type),
     zones: { load: loadZone, zones: () => opened?.zones() ?? [] },
     suffix,

@@ -20,7 +20,7 @@ const entry = join(root, 'client', 'inxt.ts')
 const typeLengthMax = 140
 /** The sections of features that follow a section of the core. Any other one comes at the end. */
 const featuresAfter: Readonly<Record<string, readonly string[]>> = {
-  Secrets: ['Applications'],
+  Secrets: ['Applications', 'Services'],
   'Checks and notifications': ['Partners'],
   'Zone files': ['Sources on IPFS'],
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { servicesBy } from '../../../client/team/ending-services.ts'
 import type { KnownSecrets } from '../../../client/team/known-secrets.ts'
 import { needsConsent } from '../../../client/team/removal-requests.ts'
 import type { RemovalPlan } from '../../../client/team/remove-member.ts'
+import { servicesBy } from '../../../features/discovery/client/signed-services.ts'
 import { recordText } from '../../../features/discovery/service/record-text.ts'
 import {
   owner,

@@ -26,6 +26,7 @@ import {
   parseForwarder,
 } from '../../../local-resolver/recursive/parse-forwarders.ts'
 import { rootAnchors } from '../../../local-resolver/recursive/trust-chain.ts'
+import { resolverPart } from '../../../local-resolver/resolver-part.ts'
 import { settingsIn } from '../../../local-resolver/resolver-settings.ts'
 import { nameText, rootName } from '../../../resolver/wire/name.ts'
 import { optionsBesideDevnet } from './beside-devnet.ts'
@@ -109,10 +110,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
   const running = stack.use(await startWith(options).catch(startBesideDevnet).catch(withHint))
   const { listeners, settings } = running
   const forwards = forwardRules(settings.forward)
-  if (network !== undefined) {
-    const { startResolverProxy } = await import('../../../features/discovery/resolver/discovery-proxy.ts')
-    stack.use(startResolverProxy(network, log))
-  }
+  if (network !== undefined) stack.use(await resolverPart?.start(network.edges, log))
   const suffix = network?.addresses.suffix
   // A private network gives a resolver no proofs.
   const source = network?.addresses.builtIn ? 'from the edges of this private network' : 'proved by the chain'

@@ -3,9 +3,9 @@
 import { realClock } from '../../../base/io/clock.ts'
 import { memoize, memoizePair } from '../../../base/memoize.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import type { DiscoveryService } from '../../../features/discovery/service/discovery.ts'
 import type { Names } from '../../../resolver/zone/registered-names.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
+import type { DiscoveryPart } from '../../../services/early-parts.ts'
 import type { Network } from '../../../services/live-network.ts'
 import type { Isolation } from '../../../services/monitoring/isolation.ts'
 import type { Admission } from '../../../services/selection/admitted-edges.ts'
@@ -22,7 +22,7 @@ export interface DnsParts {
   readonly names: Names
   /** Returns the zones of owners and of domains, as the same array until one changes. */
   readonly zones: () => readonly Zone[]
-  readonly discovery: DiscoveryService['dns']
+  readonly discovery: DiscoveryPart['dns']
 }
 
 export function publishedState(

@@ -1,7 +1,6 @@
 // The pages below `#sites`: the list, a new site, and one site with its parts.
 
 import type { VNode } from 'preact'
-import { Services } from '../../../features/discovery/pages.tsx'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, SiteLink } from '../controls/layout.tsx'
@@ -62,12 +61,6 @@ const allParts: readonly SitePart[] = [
     offer: 'Give secrets to functions, and create keys that publish or purge.',
   },
   ...featureParts,
-  {
-    name: 'services',
-    title: 'Apps and services',
-    Part: Services,
-    offer: 'See the containers and services that run under this name.',
-  },
   { name: 'more', title: 'More', Part: More },
   { name: 'publish', title: 'Publish', Part: NewVersion, needs: 'publish' },
 ]

@@ -30,7 +30,6 @@ export function useUsedParts(listed: ListedSite, open: string) {
     }
     await find(['origin'], 'origin.read', ({ origins }) => origins.length > 0)
     for (const part of featureParts) await part.findUse?.(find, listed)
-    if (actions.includes('manage')) await find(['services'], 'service.list', services => services.length > 0)
     if (!actions.includes('secretNames')) return
     await find(['secrets'], 'deployKey.list', keys => keys.length > 0)
     // A wallet in the browser would ask for a signature.

@@ -3,7 +3,6 @@
 import * as v from 'valibot'
 import { requireYes } from '../../../client/operations/signed-request.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../../../client/secrets/site-secrets.ts'
-import { listServices, removeService } from '../../../features/discovery/client/registered-services.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */
@@ -29,15 +28,5 @@ export const siteDataOperations = {
   'secret.delete': operation({
     input: secret,
     run: (input, { request }) => deleteSecret({ ...input, ...request }),
-  }),
-  'service.list': operation({
-    input: { site },
-    needs: 'owner',
-    run: (input, { request }) => listServices({ network: request.network, under: input.site }),
-  }),
-  'service.remove': operation({
-    input: { name: word, under: text(253), type: v.optional(text(253)), host: v.optional(text(64)) },
-    needs: 'local',
-    run: (input, { request }) => removeService({ ...input, ...request }),
   }),
 }

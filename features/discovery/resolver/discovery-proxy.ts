@@ -2,15 +2,15 @@
 // `inxt discovery enable` chose.
 
 import { join } from 'node:path'
+import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import type { Log } from '../../../base/io/log.ts'
-import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { serviceFolder } from '../client/settings-folder.ts'
 import { proxyFileName, startProxy } from '../service/io/discovery-proxy.ts'
 
 /** Edges that are tried for a registration. */
 const edgesMax = 8
 
-export function startResolverProxy({ edges }: ResolverNetwork, log: Log): AsyncDisposable {
+export function startResolverProxy(edges: () => readonly EdgeEndpoint[], log: Log): AsyncDisposable {
   return startProxy({
     file: join(serviceFolder(), proxyFileName),
     // Most resolvers show no network and need not load this.

@@ -4,9 +4,9 @@
 import { LRUCache } from 'lru-cache'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import type { SiteServices } from '../../../local-resolver/registry-answers.ts'
 import { decodeRecord, hasGoodSignature } from '../../../overlay/records/record.ts'
 import { createVerify } from '../../../overlay/signature.ts'
-import type { Names } from '../../../resolver/zone/registered-names.ts'
 import { createServiceAnswers } from '../service/dns-records.ts'
 import { type RegisteredInstance, registrationEntry } from '../service/read-registration.ts'
 
@@ -17,15 +17,6 @@ export interface SiteServicesOptions {
   readonly now: () => number
   /** Returns the system clock in ms. */
   readonly wallNow: () => number
-}
-
-export interface SiteServices {
-  /**
-   * Resolves when the services of a site are known. `publishers` are the accounts that may register them. Rejects with
-   * the Fault of the request if nothing is known.
-   */
-  load(site: string, publishers: readonly string[]): Promise<void>
-  readonly service: NonNullable<Names['service']>
 }
 
 /** Shorter than the time in which a failed service must be gone. */

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { runInSlices } from '../../../base/io/yield.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { serverName } from '../../../base/text/server-host.ts'
+import type { Routes } from '../../../edge/dependencies.ts'
 import { hasGoodSignature, type SignedRecord } from '../../../overlay/records/record.ts'
 import { createVerify } from '../../../overlay/signature.ts'
 import { type ClosedDomain, withAccessLists } from '../../../resolver/authoritative/access-lists.ts'
@@ -19,10 +20,11 @@ import type { EdgeAddress, Servers } from '../../../resolver/zone/edge-name-serv
 import type { Names } from '../../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
+import type { DiscoveryPart } from '../../../services/early-parts.ts'
 import type { HealthChecks } from '../../../services/health/health-checks.ts'
 import { type ProbeServer, probeServer } from '../../../services/health/io/probe-server.ts'
 import { permittedAddresses } from '../../../services/health/server-target.ts'
-import type { BaseHost, HostedSites, Peer, Service } from '../../../services/host.ts'
+import type { BaseHost, HostedSites, Peer } from '../../../services/host.ts'
 import { type Acceptance, createAcceptance } from './accept-registrations.ts'
 import { type Catalogue, createCatalogue } from './choose-instances.ts'
 import { discoveryRoutes } from './discovery-api.ts'
@@ -57,21 +59,9 @@ const readerMs = 300_000
 const verify = createVerify()
 const noTargets: readonly never[] = []
 
-export type DiscoveryService = Required<Pick<Service, 'routes' | 'tunnels' | 'dns'>> & {
+export interface DiscoveryService extends DiscoveryPart {
+  readonly routes: Routes
   readonly carriers: Carriers
-  readonly dns: {
-    /** Returns the same object until something changes. */
-    scope(): DnsScope
-    /** Calls `action` when the zones or the scope may have changed. */
-    onChange(action: () => void): void
-  }
-}
-
-/** What the DNS thread must know of services. */
-export interface DnsScope {
-  /** Sites that may have services. */
-  readonly sites: ReadonlySet<string>
-  readonly closed: readonly ClosedDomain[]
 }
 
 export async function openDiscovery(

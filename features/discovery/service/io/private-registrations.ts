@@ -7,7 +7,6 @@ import { hasEnded } from '../../../../overlay/records/key-spaces.ts'
 import { hasGoodSignature, type SignedRecord } from '../../../../overlay/records/record.ts'
 import { createVerify } from '../../../../overlay/signature.ts'
 import type { BaseHost } from '../../../../services/host.ts'
-import type { Labelled } from '../../../../services/statement-table.ts'
 import { isPrivate, registrationPlace } from '../read-registration.ts'
 import { parseRecordText, recordText } from '../record-text.ts'
 
@@ -42,9 +41,6 @@ function read(text: string): { record: SignedRecord; site: string; key: string }
     return withoutFault(error)
   }
 }
-
-export const labelled = (texts: readonly string[]): Labelled<string>[] =>
-  texts.flatMap(text => [read(text)].flatMap(one => (one ? [[one.site, text] as const] : [])))
 
 export async function openPrivateRegistrations(
   host: BaseHost,

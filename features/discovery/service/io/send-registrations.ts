@@ -1,5 +1,5 @@
-// Passes registrations of services on to other edges (features/discovery/service/gossip-queue.ts). An edge that misses one
-// finds it in the P-Grid.
+// Passes registrations of services on to other edges (../gossip-queue.ts). An edge that misses one finds it in the
+// P-Grid.
 
 import { isFault } from '../../../../base/fault.ts'
 import { callEdge } from '../../../../base/io/edge-client.ts'
