@@ -1,6 +1,7 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
+import { addPayments } from '../features/payments/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDomains } from './program/domains.ts'
 import { addFeatures } from './program/feature-commands.ts'
@@ -11,7 +12,6 @@ import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addFaucet, addNetworks } from './program/networks.ts'
 import { example } from './program/options.ts'
-import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing, addReceipts } from './program/publish.ts'
 import { addResolver } from './program/resolver.ts'

@@ -337,7 +337,7 @@ export type { ChangedTeam, GrantRequest, OpenTeamMember, TeamRequest } from './t
 
 // ## Payments on open networks
 
-const account = () => import('./payments/account-requests.ts')
+const account = () => import('../features/payments/client/account-requests.ts')
 export const readAccount = lazy(account, 'readAccount')
 export const deposit = lazy(account, 'deposit')
 export const setAccountRules = lazy(account, 'setAccountRules')
@@ -347,15 +347,15 @@ export const allowEdges = lazy(account, 'allowEdges')
 export const dropEdges = lazy(account, 'dropEdges')
 export const acceptSites = lazy(account, 'acceptSites')
 export const reviewAccount = lazy(account, 'reviewAccount')
-export type { AccountState } from './payments/account-overview.ts'
+export type { AccountState } from '../features/payments/client/account-overview.ts'
 export type {
   AllowRequest,
   ChangedAccount,
   ReviewRequest,
   RulesRequest,
-} from './payments/account-requests.ts'
-export type { Review } from './payments/review-edges.ts'
-export type { AccountRequest } from './payments/send-changes.ts'
+} from '../features/payments/client/account-requests.ts'
+export type { Review } from '../features/payments/client/review-edges.ts'
+export type { AccountRequest } from '../features/payments/client/send-changes.ts'
 
 // ## Wallets
 
@@ -371,13 +371,13 @@ export type { FundsRequest } from './wallet/send-funds.ts'
 
 // ## Earnings, bills and receipts
 
-export const readEarnings = lazy(() => import('./payments/earnings.ts'), 'readEarnings')
-export const claimEarnings = lazy(() => import('./payments/earnings.ts'), 'claimEarnings')
-export const checkBills = lazy(() => import('./payments/verify-bills.ts'), 'checkBills')
+export const readEarnings = lazy(() => import('../features/payments/client/earnings.ts'), 'readEarnings')
+export const claimEarnings = lazy(() => import('../features/payments/client/earnings.ts'), 'claimEarnings')
+export const checkBills = lazy(() => import('../features/payments/client/verify-bills.ts'), 'checkBills')
 export const readReceipts = lazy(() => import('./publish/receipts.ts'), 'readReceipts')
 export const verifyReceipts = lazy(() => import('./publish/receipts.ts'), 'verifyReceipts')
-export type { CollectedEarnings, Earnings, EarningsRequest } from './payments/earnings.ts'
-export type { BillsRequest, VerifiedBill } from './payments/verify-bills.ts'
+export type { CollectedEarnings, Earnings, EarningsRequest } from '../features/payments/client/earnings.ts'
+export type { BillsRequest, VerifiedBill } from '../features/payments/client/verify-bills.ts'
 export type { CheckedReceipt } from './publish/receipts.ts'
 
 // ## Contracts of an open network

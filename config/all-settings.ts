@@ -4,6 +4,7 @@
 // the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
 import { mergeTables } from '../base/merge-tables.ts'
+import { paymentSettings } from '../features/payments/settings.ts'
 import * as features from '../features/settings.ts'
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'
@@ -18,7 +19,6 @@ import { functionSettings } from './function-settings.ts'
 import { httpSettings } from './http-settings.ts'
 import { ipfsSettings } from './ipfs-settings.ts'
 import { overlaySettings } from './overlay-settings.ts'
-import { paymentSettings } from './payment-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
 import { siteSettings } from './site-settings.ts'
 import { zoneSettings } from './zone-settings.ts'

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { billSourceOf } from '../client/payments/verify-bills.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
 import { PublicNetwork } from '../dashboard/overviews/public-network.ts'
+import { billSourceOf } from '../features/payments/client/verify-bills.ts'
 import type { Rpc } from '../registry-contract/io/json-rpc.ts'
 import { quantity } from '../registry-contract/io/log-reader.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'

@@ -65,7 +65,7 @@ const mayImport: Record<string, readonly string[]> = {
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
     'services/content/io/agreed-version.ts',
-    'services/payments',
+    'features/payments/service',
     'services/io',
   ],
   cli: [...parts, 'migrations', 'daemon', 'local-resolver', 'client', 'dashboard/server'],

@@ -95,7 +95,7 @@ export function addFaucet(program: Command): void {
     .option('--listen <address:port>', 'HTTP address', '127.0.0.1:8090')
     .option('--inxt <amount>', 'INXT for each account', '200')
     .option('--eth <amount>', 'ETH for each account', '0.05')
-    .action(async options => (await import('../commands/payments/faucet.ts')).faucet(options))
+    .action(async options => (await import('../commands/wallet/faucet.ts')).faucet(options))
 }
 
 function addDeployment(network: Command): void {

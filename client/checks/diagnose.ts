@@ -86,7 +86,7 @@ async function paymentChecks(
 ): Promise<Checks> {
   const addresses = isFault(chain) ? network.addresses : chain.addresses
   if (addresses?.contracts.EdgePayments === undefined) return notApplicable
-  const { checkPayments } = await import('./check-payments.ts')
+  const { checkPayments } = await import('../../features/payments/client/check-payments.ts')
   return withChain(chain, 'deposit', chain => checkPayments(chain, site))
 }
 

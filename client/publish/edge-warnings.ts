@@ -1,11 +1,11 @@
 // What the publisher of a site on an open network is told about the edges that its owner admits and pays.
 
 import { withoutFault } from '../../base/fault.ts'
+import { paidEdgeFindings } from '../../features/payments/client/gone-edges.ts'
+import { OwnerAccount } from '../../features/payments/client/owner-account.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { admissionFindings, findingText } from '../edges/dwindling-edges.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
-import { paidEdgeFindings } from '../payments/gone-edges.ts'
-import { OwnerAccount } from '../payments/owner-account.ts'
 import { openChainOf } from './publication-session.ts'
 
 /** Only the edges that have just confirmed the version are asked. A fault gives no warning: the site is live. */

@@ -2,6 +2,7 @@
 // sites.
 
 import { features } from '../../features/index.ts'
+import { openPayments, type PaymentPart } from '../../features/payments/service/payments.ts'
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { agreedViews } from '../../services/access/agreed-calls.ts'
 import { operatorKey } from '../../services/chain/operator-key.ts'
@@ -10,7 +11,6 @@ import type { ServiceContext } from '../../services/edge-context.ts'
 import type { EarlyOpeners } from '../../services/feature.ts'
 import { HealthChecks } from '../../services/health/health-checks.ts'
 import type { BaseHost } from '../../services/host.ts'
-import { openPayments, type PaymentPart } from '../../services/payments/payments.ts'
 import { isPass } from '../../services/rules/api.ts'
 import { RuleStore } from '../../services/rules/rules.ts'
 import { type Admission, openAdmission } from '../../services/selection/admitted-edges.ts'

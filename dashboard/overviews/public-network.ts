@@ -6,12 +6,12 @@ import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/e
 import { type JsonRoute, readResponse } from '../../base/api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../../base/api/route.ts'
 import { withoutFault } from '../../base/fault.ts'
+import { PaymentOverviews, type PaymentSources } from '../../features/payments/overviews/payment-overviews.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { BillCount } from '../../registry-contract/payments/io/count-bills.ts'
 import { billsIn, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
-import { PaymentOverviews, type PaymentSources } from './payment-overviews.ts'
 
 export interface PageResponse {
   readonly status: number

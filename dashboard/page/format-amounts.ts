@@ -2,7 +2,7 @@
 
 import { amountText } from '../../base/text/token-amount.ts'
 import { dayMs } from '../../base/time-units.ts'
-import type { UseOfDay } from '../overviews/payment-sums.ts'
+import type { UseOfDay } from '../../features/payments/overviews/payment-sums.ts'
 
 /** Rounds to six decimals, but never shows a positive amount as zero. */
 export function inxtText(wei: string): string {

@@ -1,6 +1,8 @@
 // The page of `inxt dashboard`: the visitor's sites and domains, the network, its team, and costs and earnings.
 
 import { render, type VNode } from 'preact'
+import { Earnings } from '../../features/payments/page/earnings.tsx'
+import { Spending } from '../../features/payments/page/spending.tsx'
 import { isUp } from '../overviews/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
@@ -12,8 +14,6 @@ import { EdgePage } from './network/edge-page.tsx'
 import { NetworkPage } from './network/network-page.tsx'
 import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
 import { isSite, isTeamAddress } from './network-source.ts'
-import { Earnings } from './payments/earnings.tsx'
-import { Spending } from './payments/spending.tsx'
 import { useRoute } from './route.tsx'
 import { Sites } from './sites/sites.tsx'
 import { History } from './team/history.tsx'

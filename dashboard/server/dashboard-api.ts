@@ -25,12 +25,12 @@ import {
   type IngressRequest,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import { spendingCsv } from '../overviews/payment-sums.ts'
+import { PaymentAnswers } from '../../features/payments/dashboard/payments-api.ts'
+import { spendingCsv } from '../../features/payments/overviews/payment-sums.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { answerForDevnet } from './devnet-api.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
-import { PaymentAnswers } from './payments-api.ts'
 import { nobody } from './sign-in.ts'
 import { VisitorRoutes } from './visitor-api.ts'
 

@@ -13,8 +13,8 @@ import {
   type Page,
 } from 'playwright-core'
 import type { Network } from '../../client/network/network-profile.ts'
-import type { AccountOverview } from '../../dashboard/overviews/payment-sums.ts'
 import { inxtText } from '../../dashboard/page/format-amounts.ts'
+import type { AccountOverview } from '../../features/payments/overviews/payment-sums.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { startInxt } from '../harness/launcher.ts'
 import { inxt, inxtPath, outputOf, projectRoot, ran, until } from '../harness/processes.ts'

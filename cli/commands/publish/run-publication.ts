@@ -5,9 +5,9 @@ import { counted, listed } from '../../../base/text/counted.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { frontFaultText } from '../../../client/checks/front-fault.ts'
+import { unpaidWarnings } from '../../../client/edges/refused-sites.ts'
 import { addressesOf } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
-import { unpaidWarnings } from '../../../client/payments/refused-sites.ts'
 import {
   type PreparedSite,
   planPrepared,
