@@ -1,7 +1,6 @@
 // The commands of `inxt` and their options. The code of a command is loaded when the command runs.
 
 import { Argument } from 'commander'
-import { addPayments } from '../features/payments/program.ts'
 import { completionScript, shells } from './completion.ts'
 import { addDomains } from './program/domains.ts'
 import { addFeatures } from './program/feature-commands.ts'
@@ -61,7 +60,6 @@ program.commandsGroup('Open networks:')
 addNames(program)
 addTeams(program)
 addWallet(program)
-addPayments(program)
 addFeatures('openNetworks', program)
 addReceipts(program)
 addFaucet(program)

@@ -335,28 +335,6 @@ export const moveToTeam = lazy(() => import('./team/move-to-team.ts'), 'moveToTe
 export type { MovedSite, MoveRequest } from './team/move-to-team.ts'
 export type { ChangedTeam, GrantRequest, OpenTeamMember, TeamRequest } from './team/open-team-requests.ts'
 
-// ## Payments on open networks
-
-const account = () => import('../features/payments/client/account-requests.ts')
-export const readAccount = lazy(account, 'readAccount')
-export const deposit = lazy(account, 'deposit')
-export const setAccountRules = lazy(account, 'setAccountRules')
-export const withdraw = lazy(account, 'withdraw')
-export const cancelWithdrawal = lazy(account, 'cancelWithdrawal')
-export const allowEdges = lazy(account, 'allowEdges')
-export const dropEdges = lazy(account, 'dropEdges')
-export const acceptSites = lazy(account, 'acceptSites')
-export const reviewAccount = lazy(account, 'reviewAccount')
-export type { AccountState } from '../features/payments/client/account-overview.ts'
-export type {
-  AllowRequest,
-  ChangedAccount,
-  ReviewRequest,
-  RulesRequest,
-} from '../features/payments/client/account-requests.ts'
-export type { Review } from '../features/payments/client/review-edges.ts'
-export type { AccountRequest } from '../features/payments/client/send-changes.ts'
-
 // ## Wallets
 
 export const createWalletFile = lazy(() => import('./wallet/create-wallet-file.ts'), 'createWalletFile')
@@ -369,15 +347,10 @@ export type { WalletFileRequest } from './wallet/create-wallet-file.ts'
 export type { AddressRequest, Balance } from './wallet/read-balance.ts'
 export type { FundsRequest } from './wallet/send-funds.ts'
 
-// ## Earnings, bills and receipts
+// ## Receipts
 
-export const readEarnings = lazy(() => import('../features/payments/client/earnings.ts'), 'readEarnings')
-export const claimEarnings = lazy(() => import('../features/payments/client/earnings.ts'), 'claimEarnings')
-export const checkBills = lazy(() => import('../features/payments/client/verify-bills.ts'), 'checkBills')
 export const readReceipts = lazy(() => import('./publish/receipts.ts'), 'readReceipts')
 export const verifyReceipts = lazy(() => import('./publish/receipts.ts'), 'verifyReceipts')
-export type { CollectedEarnings, Earnings, EarningsRequest } from '../features/payments/client/earnings.ts'
-export type { BillsRequest, VerifiedBill } from '../features/payments/client/verify-bills.ts'
 export type { CheckedReceipt } from './publish/receipts.ts'
 
 // ## Contracts of an open network

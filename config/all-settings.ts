@@ -4,7 +4,6 @@
 // the settings. docs/reference/settings.md is generated from this table (`UPDATE=1 node --test test/docs.test.ts`).
 
 import { mergeTables } from '../base/merge-tables.ts'
-import { paymentSettings } from '../features/payments/settings.ts'
 import * as features from '../features/settings.ts'
 import { cacheSettings } from './cache-settings.ts'
 import { certificateSettings } from './certificate-settings.ts'
@@ -39,7 +38,6 @@ export const settingDefinitions = {
   ...zoneSettings,
   ...chainSettings,
   ...ensSettings,
-  ...paymentSettings,
   ...mergeTables(features),
 } as const satisfies Record<string, SettingDefinition>
 

@@ -2,3 +2,4 @@
 
 export * as containers from './containers/client-steps.ts'
 export * as discovery from './discovery/client-steps.ts'
+export * as payments from './payments/client-steps.ts'

@@ -10,4 +10,5 @@ export const features: Readonly<Record<string, Feature>> = {
   discovery: { early: () => import('./discovery/edge.ts'), load: () => import('./discovery/edge.ts') },
   ipfs: { load: () => import('./ipfs/edge.ts') },
   partners: { standby: () => import('./partners/service/io/open-standby.ts') },
+  payments: { early: () => import('./payments/edge.ts') },
 }

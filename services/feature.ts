@@ -1,6 +1,6 @@
 // What an optional feature adds to an edge. features/index.ts lists them.
 
-import type { DiscoveryPart } from './early-parts.ts'
+import type { DiscoveryPart, PaymentChain, PaymentPart } from './early-parts.ts'
 import type { HealthChecks } from './health/health-checks.ts'
 import type { BaseHost, Host, Service } from './host.ts'
 import type { Standby, StandbyParts } from './partners/standby.ts'
@@ -22,6 +22,7 @@ export interface EdgeParts {
 
 /** Functions that run before the zones exist. Later services find their results in `opened`. */
 export interface EarlyOpeners {
+  openPayments?(host: BaseHost, chain: PaymentChain): Promise<PaymentPart>
   openDiscovery?(
     host: BaseHost,
     isUnpaid: (label: string) => boolean,

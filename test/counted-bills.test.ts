@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
-import { PublicNetwork } from '../dashboard/overviews/public-network.ts'
 import { billSourceOf } from '../features/payments/client/verify-bills.ts'
+import { publicOverviews } from '../features/payments/public-reads.ts'
 import type { Rpc } from '../registry-contract/io/json-rpc.ts'
 import { quantity } from '../registry-contract/io/log-reader.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
@@ -96,14 +96,11 @@ describe('bills are counted against the contract', () => {
       const notices: string[] = []
       await billsOn({ ...behind(keeps), onMissing: text => notices.push(text) }, { payer })
       assert.equal(notices.length, 1)
-      const page = new PublicNetwork({ ...behind(keeps), suffix: 'inxt', askAny: assert.fail })
-      assert.match(
-        `${(await page.payments.account(payer, network.now)).missingBills}`,
-        /Bills may be missing/,
-      )
+      const page = publicOverviews({ ...behind(keeps), registeredEdges: assert.fail })
+      assert.match(`${(await page.account(payer, network.now)).missingBills}`, /Bills may be missing/)
     }
-    const page = new PublicNetwork({ ...behind(all), suffix: 'inxt', askAny: assert.fail })
-    assert.equal((await page.payments.account(payer, network.now)).missingBills, undefined)
+    const page = publicOverviews({ ...behind(all), registeredEdges: assert.fail })
+    assert.equal((await page.account(payer, network.now)).missingBills, undefined)
   })
 
   test('events before the wanted time are not needed', async () => {

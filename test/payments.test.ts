@@ -20,7 +20,6 @@ import { openChainFor } from '../cli/open-chain.ts'
 import { diagnoseFrom } from '../client/checks/diagnose.ts'
 import type { Network } from '../client/network/network-profile.ts'
 import { readSettings } from '../config/io/read-settings.ts'
-import { PublicNetwork } from '../dashboard/overviews/public-network.ts'
 import { createDashboard } from '../dashboard/server/dashboard-api.ts'
 import { paymentApi } from '../features/payments/api.ts'
 import { checkPayments } from '../features/payments/client/check-payments.ts'
@@ -32,6 +31,7 @@ import type {
   EarningsDetails,
   EarningsOverview,
 } from '../features/payments/overviews/payment-sums.ts'
+import { publicOverviews } from '../features/payments/public-reads.ts'
 import { ledgerFile, openLedgerFile } from '../features/payments/service/io/ledger.ts'
 import type { CopyParts } from '../features/payments/service/io/ledger-copies.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
@@ -511,8 +511,8 @@ describe('payments', () => {
     const [{ wei }] = overview.spending as [AccountOverview['spending'][number]]
     const billed = JSON.parse(await client.get(`/earnings?edge=${edges[1].address}`)) as EarningsOverview
     assert.deepEqual([billed.days, billed.monthWei], [overview.spending, `${120n * BigInt(wei)}`])
-    const page = new PublicNetwork({ ...network.chain, suffix: 'inxt', askAny: assert.fail })
-    assert.deepEqual((await page.payments.account(owner.address, network.now)).spending, overview.spending)
+    const page = publicOverviews({ ...network.chain, registeredEdges: assert.fail })
+    assert.deepEqual((await page.account(owner.address, network.now)).spending, overview.spending)
 
     const [verified] = await inxt('earnings', 'verify', ...words)
     assert.deepEqual([verified.address, verified.recomputed], [edges[1].address, verified.claimed])

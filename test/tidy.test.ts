@@ -65,7 +65,6 @@ const mayImport: Record<string, readonly string[]> = {
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
     'services/content/io/agreed-version.ts',
-    'features/payments/service',
     'services/io',
   ],
   cli: [...parts, 'migrations', 'daemon', 'local-resolver', 'client', 'dashboard/server'],
@@ -110,6 +109,10 @@ const layers: Readonly<Record<string, string>> = {
   commands: 'cli',
   'program.ts': 'cli',
   'operations.ts': 'dashboard/server',
+  dashboard: 'dashboard/server',
+  'dashboard.ts': 'dashboard/server',
+  overviews: 'dashboard/overviews',
+  'public-reads.ts': 'dashboard/overviews',
   page: 'dashboard/page',
   'pages.tsx': 'dashboard/page',
 }

@@ -4,6 +4,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
+import { featureStep } from '../feature-steps.ts'
 import { labelOf, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -85,8 +86,8 @@ async function paymentChecks(
   site: string | undefined,
 ): Promise<Checks> {
   const addresses = isFault(chain) ? network.addresses : chain.addresses
-  if (addresses?.contracts.EdgePayments === undefined) return notApplicable
-  const { checkPayments } = await import('../../features/payments/client/check-payments.ts')
+  const checkPayments = featureStep('checkPayments')
+  if (addresses?.contracts.EdgePayments === undefined || checkPayments === undefined) return notApplicable
   return withChain(chain, 'deposit', chain => checkPayments(chain, site))
 }
 

@@ -1,10 +1,9 @@
 // What the publisher of a site on an open network is told about the edges that its owner admits and pays.
 
 import { withoutFault } from '../../base/fault.ts'
-import { paidEdgeFindings } from '../../features/payments/client/gone-edges.ts'
-import { OwnerAccount } from '../../features/payments/client/owner-account.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { admissionFindings, findingText } from '../edges/dwindling-edges.ts'
+import { featureStep } from '../feature-steps.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from './publication-session.ts'
 
@@ -17,7 +16,7 @@ export async function dwindlingWarnings(
   const ofAccount = async () => {
     await using chain = await openChainOf(request, live)
     const { owner } = await readName(chain.reader, chain.addresses, name)
-    return await paidEdgeFindings(await OwnerAccount.read(chain, owner.toLowerCase()), live)
+    return await featureStep('paidEdgeFindings')?.(chain, owner.toLowerCase(), live)
   }
   const [admitted, paid = []] = await Promise.all([
     admissionFindings(live, name),

@@ -2,11 +2,11 @@
 // sites.
 
 import { features } from '../../features/index.ts'
-import { openPayments, type PaymentPart } from '../../features/payments/service/payments.ts'
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { agreedViews } from '../../services/access/agreed-calls.ts'
 import { operatorKey } from '../../services/chain/operator-key.ts'
-import { type DiscoveryPart, noDiscovery } from '../../services/early-parts.ts'
+import type { PaymentPart } from '../../services/early-parts.ts'
+import { type DiscoveryPart, noDiscovery, noPayments } from '../../services/early-parts.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
 import type { EarlyOpeners } from '../../services/feature.ts'
 import { HealthChecks } from '../../services/health/health-checks.ts'
@@ -38,12 +38,13 @@ export async function openEarlyServices(context: ServiceContext, core: Needs): P
   const host = createBaseHost(context, core)
   const early: EarlyOpeners = {}
   for (const feature of Object.values(features)) Object.assign(early, await feature.early?.())
-  const payments = await openPayments(host, {
+  const chain = {
     addresses,
     endpoints,
     readKey: () => operatorKey(context, addresses),
     contractOwners: new ContractOwners(agreedViews(endpoints), host.clock.now),
-  })
+  }
+  const payments = (await early.openPayments?.(host, chain)) ?? noPayments
   const isUnpaid = (label: string): boolean => {
     const name = core.network.name(label)
     return name !== undefined && payments.refusesVisitors(name)

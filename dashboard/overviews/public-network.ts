@@ -5,12 +5,8 @@
 import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/edge.ts'
 import { type JsonRoute, readResponse } from '../../base/api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../../base/api/route.ts'
-import { withoutFault } from '../../base/fault.ts'
-import { PaymentOverviews, type PaymentSources } from '../../features/payments/overviews/payment-overviews.ts'
+import * as features from '../../features/public-reads.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import { BillCount } from '../../registry-contract/payments/io/count-bills.ts'
-import { billsIn, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 
 export interface PageResponse {
@@ -25,45 +21,28 @@ export interface PublicSources {
   readonly askAny: (target: string) => Promise<PageResponse>
   /** Undefined if this page cannot reach other edges. */
   readonly askEdge?: ((edge: RegisteredEdge, target: string) => Promise<PageResponse>) | undefined
-  readonly rpc: PaymentSources['rpc']
+  readonly rpc: { call(method: string, params: readonly unknown[]): Promise<unknown> }
 }
 
-const logsMax = 100_000
+type Read = (query: URLSearchParams, nowS: number) => Promise<unknown>
+
+interface PublicPart {
+  reads(
+    chain: PublicSources & { registeredEdges(): Promise<readonly RegisteredEdge[]> },
+  ): Record<string, Read>
+}
 
 export class PublicNetwork {
-  readonly payments: PaymentOverviews
+  /** The answers of features, by their path. */
+  readonly reads: ReadonlyMap<string, Read>
   readonly #sources: PublicSources
 
   constructor(sources: PublicSources) {
     this.#sources = sources
-    const { rpc, addresses } = sources
-    this.payments = new PaymentOverviews({
-      rpc,
-      addresses,
-      registeredEdges: () => this.#registered(),
-      async bills(wanted, onMissing) {
-        const { payer, since = 0 } = wanted
-        const contracts = new PaymentContracts(sources)
-        const count = new BillCount(rpc, contracts, Math.max(since, await contracts.billedSince()))
-        await count.expect(payer === undefined ? [] : [payer])
-        const oldestBlock = addresses.contracts.PaymentAccounts!.blockNumber
-        const range = { fromBlock: `0x${oldestBlock.toString(16)}`, toBlock: 'latest' }
-        const logsOf = async (filter: object) =>
-          parseLogs(
-            (await rpc.call('eth_getLogs', [{ ...filter, ...range }]).catch(withoutFault)) ?? [],
-            logsMax,
-          )
-        const [events, bills] = await Promise.all([
-          logsOf(contracts.accountFilter(payer)),
-          logsOf(contracts.billFilter(payer)),
-        ])
-        // A page cannot list all accounts. An endpoint that omits old events also lacks those of the constructor.
-        const hasAll = payer !== undefined || events[0]?.blockNumber === oldestBlock
-        if (!hasAll || !(await count.isComplete({ events, bills, oldestBlock })))
-          onMissing('Bills may be missing, because the Ethereum endpoint does not list all events.')
-        return billsIn(bills, wanted)
-      },
-    })
+    const chain = { ...sources, registeredEdges: () => this.#registered() }
+    this.reads = new Map(
+      Object.values<PublicPart>(features).flatMap(part => Object.entries(part.reads(chain))),
+    )
   }
 
   async edges(): Promise<NetworkOverview> {

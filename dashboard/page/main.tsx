@@ -1,8 +1,6 @@
 // The page of `inxt dashboard`: the visitor's sites and domains, the network, its team, and costs and earnings.
 
 import { render, type VNode } from 'preact'
-import { Earnings } from '../../features/payments/page/earnings.tsx'
-import { Spending } from '../../features/payments/page/spending.tsx'
 import { isUp } from '../overviews/edge-summaries.ts'
 import { Loading, Problem } from './controls/states.tsx'
 import { Toasts } from './controls/toasts.tsx'
@@ -30,8 +28,6 @@ const titles: Readonly<Record<string, string>> = {
   members: 'Members',
   keys: 'Keys',
   history: 'History',
-  spending: 'Spending',
-  earnings: 'Earnings',
 }
 
 const featuresOf = (kind: string): string[] =>
@@ -46,13 +42,11 @@ function pagesOf(network: NetworkState | undefined): string[] {
       ? isSite
         ? []
         : ['monitoring', 'members', ...featuresOf('private'), 'keys', 'history']
-      : ['spending', 'earnings', ...featuresOf('open')],
+      : featuresOf('open'),
   )
 }
 
 function Content({ page, below }: { readonly page: string; readonly below: readonly string[] }) {
-  if (page === 'spending') return <Spending />
-  if (page === 'earnings') return <Earnings />
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
   const feature = featurePages.get(page)
   if (feature) return <feature.Page />

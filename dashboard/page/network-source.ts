@@ -100,10 +100,7 @@ export async function askNetwork(path: string, query: URLSearchParams): Promise<
   const now = Math.floor(Date.now() / 1000)
   if (path === '/network') return network.edges()
   if (path === '/why') return network.why(query)
-  if (path === '/earnings') return network.payments.earnings(query.get('edge') ?? '', now)
-  if (path !== '/account')
-    throw new Error('This page is a site of the network.\nUse `inxt dashboard` for this.')
-  const address = (query.get('address') ?? '').toLowerCase()
-  if (/^0x[0-9a-f]{40}$/.test(address)) return network.payments.account(address, now)
-  throw new Error('Enter the address of an account: 0x and 40 hexadecimal digits.')
+  const read = network.reads.get(path)
+  if (read) return read(query, now)
+  throw new Error('This page is a site of the network.\nUse `inxt dashboard` for this.')
 }

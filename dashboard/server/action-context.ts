@@ -20,6 +20,10 @@ export interface ActionContext {
 
 export type Fields = Readonly<Record<string, unknown>>
 
+export type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
+
+export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
+
 /** Returns the visitor's key if it signs without a prompt. */
 export function keyOf({ visitor, page }: Pick<ActionContext, 'visitor' | 'page'>): OpenWallet | undefined {
   return visitor.hasPageKey ? walletInPage(visitor.address, page) : visitor.openWallet

@@ -7,9 +7,6 @@
 //   GET /own-site?owner=&name=     one of them
 //   GET /publications?names=       when each of these sites was last published
 //   GET /domain?name=&owner=       what is missing until a domain shows a site
-//   GET /account?address=          balance and bills of an owner; without an address that of the wallet
-//   GET /spending.csv?address=     the bills for a spreadsheet
-//   GET /earnings?edge=            what an edge collected
 
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -25,10 +22,9 @@ import {
   type IngressRequest,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import { PaymentAnswers } from '../../features/payments/dashboard/payments-api.ts'
-import { spendingCsv } from '../../features/payments/overviews/payment-sums.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { answerForDevnet } from './devnet-api.ts'
+import { openFeatureReads } from './feature-routes.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
 import { nobody } from './sign-in.ts'
@@ -39,7 +35,6 @@ export type { Dashboard }
 const signInPaths = ['/sign-in/text', '/sign-in', '/do/join', '/wallet', '/sign-out']
 /** Routes that use the wallet of this machine. */
 const localSignInPaths = ['/local-wallet', '/sign-in/local']
-const localPaths = [...localSignInPaths, '/account', '/spending.csv', '/earnings']
 /** Routes whose answers every edge gives to unauthenticated clients too. */
 const publicPaths = ['/network', '/why']
 
@@ -49,8 +44,9 @@ export function createDashboard(
   files: PageFiles,
 ): Dashboard {
   const network = new NetworkAnswers(findNetwork, options)
-  const payments = new PaymentAnswers(options)
-  const visitor = new VisitorRoutes(findNetwork, options, network, () => payments.forget())
+  const added = openFeatureReads(options)
+  const localPaths = [...localSignInPaths, ...Object.keys({ ...added.json, ...added.csv })]
+  const visitor = new VisitorRoutes(findNetwork, options, network, added.forget)
 
   type Read = (parameters: Readonly<Record<string, string>>, now: number) => Promise<unknown>
   const reads: Readonly<Record<string, Read>> = {
@@ -64,8 +60,7 @@ export function createDashboard(
     '/own-site': ({ owner = '', name = '' }) => network.ownSite(owner, name),
     '/publications': ({ names }) => network.publications(names?.split(',') ?? []),
     '/domain': ({ name = '', owner = '' }) => network.domain(name, owner),
-    '/account': ({ address }) => payments.account(address),
-    '/earnings': ({ edge = '' }) => payments.earnings(edge),
+    ...added.json,
   }
 
   const handle = async (request: IngressRequest): Promise<IngressResponse> => {
@@ -93,10 +88,9 @@ export function createDashboard(
       const file = await fileResponse(files, pathname, fieldValue(request.fields, 'accept-encoding'))
       if (file !== undefined) return file
       if (Object.hasOwn(reads, pathname)) return json(200, await reads[pathname]!(parameters, now))
-      if (pathname === '/spending.csv') {
-        const { spending } = await payments.account(parameters['address'])
+      if (Object.hasOwn(added.csv, pathname)) {
         const type = ['Content-Type', 'text/csv; charset=utf-8'] as const
-        return bytesResponse(200, [type, ...fileFields], utf8(spendingCsv(spending)))
+        return bytesResponse(200, [type, ...fileFields], utf8(await added.csv[pathname]!(parameters)))
       }
     }
     const forDevnet = options.devnet && (await answerForDevnet(options.devnet, request, url))

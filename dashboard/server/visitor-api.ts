@@ -26,6 +26,7 @@ import { nameOf } from '../../registry-contract/names/rights.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import type { WalletAnswer } from '../overviews/action-events.ts'
 import type { PlanOverview, TeamRights, VisitorOverview } from '../overviews/network-overview.ts'
+import type { Action } from './action-context.ts'
 import { type Fields, keyOf } from './action-context.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { PageRequests } from './event-stream.ts'
@@ -36,7 +37,7 @@ import type { NetworkAnswers } from './network-api.ts'
 import { ownEdges, serversOf } from './own-servers.ts'
 import { SignIn, sharedMs, type Visitor } from './sign-in.ts'
 import { ReceivedFolders } from './uploaded-folders.ts'
-import { type Action, actions } from './wallet-actions.ts'
+import { actions } from './wallet-actions.ts'
 
 const jsonBytesMax = 100_000
 /** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */

@@ -1,28 +1,26 @@
-// What the page does with the wallet of its visitor: run an operation, publish the folder that it has sent, pay, claim.
+// What the page does with the wallet of its visitor: run an operation, or publish the folder that it has sent.
 // The work is done here, by the same functions as the commands; the wallet in the browser only signs.
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
-import { createSteps, type OnProgress } from '../../client/operations/progress.ts'
+import type { OnProgress } from '../../client/operations/progress.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
-import { type AccountPlan, requireAmount } from '../../features/payments/client/owner-account.ts'
-import { PaymentActions } from '../../features/payments/dashboard/payment-actions.ts'
 import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
-import { type ActionContext, type Fields, walletOf } from './action-context.ts'
+import { type Action, type ActionContext, type Fields, textOf, walletOf } from './action-context.ts'
+import { featureActions } from './feature-routes.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'
 import { runOperation } from './run-operation.ts'
 import { siteKeyName } from './site-key-name.ts'
 
-export type Action = (context: ActionContext, fields: Fields) => Promise<unknown>
-
 export const actions: Readonly<Record<string, Action>> = {
+  ...featureActions,
   operation: runOperation,
 
   publish: (context, fields) =>
@@ -49,45 +47,6 @@ export const actions: Readonly<Record<string, Action>> = {
       const links = key === undefined ? [preview.url] : readerLinks(urls, key)
       return { url: openable(context, links)[0], cid, expiresAt }
     }),
-
-  deposit: (context, { amount }) =>
-    changeAccount(context, account => account.deposit(requireAmount(textOf(amount)))),
-
-  'set-daily-max': (context, { amount }) =>
-    changeAccount(context, account => account.setDailyMax(requireAmount(textOf(amount)))),
-
-  /** Without an amount, takes the withdrawal that is due, or announces one of everything. */
-  withdraw: (context, { amount }) =>
-    changeAccount(context, account => account.withdraw(amount ? requireAmount(textOf(amount)) : undefined)),
-
-  'allow-edges': context => changeAccount(context, account => account.allow({})),
-
-  'drop-edge': (context, { edge }) => changeAccount(context, account => account.drop([textOf(edge)])),
-
-  'accept-name': (context, { name }) =>
-    changeAccount(context, async account => account.accept([await siteLabel(textOf(name))])),
-
-  'review-account': context => withPayments(context, payments => payments.review()),
-
-  'show-earnings': (context, { edge }) =>
-    withPayments(context, payments => payments.earnings(textOf(edge), false)),
-
-  'claim-earnings': (context, { edge }) =>
-    withPayments(context, payments => payments.earnings(textOf(edge), true)),
-}
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
-
-async function withPayments(
-  context: ActionContext,
-  run: (payments: PaymentActions) => Promise<unknown>,
-): Promise<unknown> {
-  await using chain = await openNetworkChain(context.options, walletOf(context))
-  return await run(new PaymentActions(chain, await chain.openWallet(), createSteps(context.page.onProgress)))
-}
-
-function changeAccount(context: ActionContext, plan: AccountPlan): Promise<unknown> {
-  return withPayments(context, payments => payments.change(plan))
 }
 
 /** The first address is the one that opens in the visitor's browser. */

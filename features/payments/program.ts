@@ -20,7 +20,7 @@ const earned = () => import('./commands/earnings.ts')
 
 const amountHelp = 'amount in INXT, such as 12.5'
 
-export function addPayments(program: Command): void {
+export function openNetworks(program: Command): void {
   const account = program.command('account').description('pay edges for what your sites use')
 
   example(onChain(account.command('show')).option('--wallet <file>', 'wallet file'), 'inxt account show')

@@ -4,7 +4,7 @@ import type { SettingDefinition } from '../../config/setting-definition.ts'
 
 const price = '(gb|gb-month|million-requests|cpu-hour)=\\d{1,9}(\\.\\d{1,18})?'
 
-export const paymentSettings = {
+export const settings = {
   'payments.prices': {
     default: '',
     unit: 'list',

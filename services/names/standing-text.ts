@@ -1,6 +1,7 @@
 // The consequences of lagging endpoints for an edge, and the messages about them.
 
 import type { Settings } from '../../config/all-settings.ts'
+import { featureSetting } from '../../config/all-settings.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
 import type { Standing } from './lag-watch.ts'
 
@@ -16,7 +17,9 @@ export function namesFrom(settings: Settings, standing: Standing): 'records' | '
 
 /** Deposits have no proofs, so an edge that serves only paying owners cannot tell whom to serve. */
 export function leavesDns(settings: Settings, standing: Standing): boolean {
-  const needsPayments = settings['payments.credit'] !== '' && settings['payments.prices'] !== ''
+  const needsPayments =
+    Boolean(featureSetting(settings, 'payments.credit')) &&
+    Boolean(featureSetting(settings, 'payments.prices'))
   return standing.isIncomplete || (standing.isBehind && needsPayments)
 }
 

@@ -23,6 +23,8 @@ const featuresAfter: Readonly<Record<string, readonly string[]>> = {
   Secrets: ['Applications', 'Services'],
   'Checks and notifications': ['Partners'],
   'Zone files': ['Sources on IPFS'],
+  'Teams on open networks': ['Payments on open networks'],
+  Wallets: ['Earnings and bills'],
 }
 const titlesIn = (file: string) => [...readFileSync(file, 'utf8').matchAll(/^\/\/ ## (.*)$/gm)]
 

@@ -33,6 +33,7 @@ import { checkRunning } from '../../../client/checks/check-running-edge.ts'
 import { isLeftOut } from '../../../client/checks/named-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
+import { featureSetting } from '../../../config/all-settings.ts'
 import { contentSettings } from '../../../config/content-settings.ts'
 import { listenAddresses, ownEndpoint } from '../../../config/listen-addresses.ts'
 import { spareBytes } from '../../../content/io/disk-space.ts'
@@ -262,7 +263,7 @@ export class MachineCheck {
       if (stake.state !== 'ok' || eth >= fee) return stake
       const hint = `Send ETH to ${operator}. A transaction costs about ${amountText(fee)} ETH.`
       const what = `the wallet has ${amountText(eth, 'down')} ETH, so the edge cannot`
-      return settings['payments.prices'] === ''
+      return !featureSetting(settings, 'payments.prices')
         ? warning(name, `${what} register a new address`, hint)
         : failed(name, `${what} collect its earnings`, hint)
     }

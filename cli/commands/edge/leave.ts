@@ -17,13 +17,14 @@ import { isDelegable, isLastNameServer, readParent } from '../../../client/check
 import { delegationOf } from '../../../client/delegation/plan-delegation.ts'
 import { answersFor } from '../../../client/delegation/probe-name-servers.ts'
 import { countedEdges, provenEdges } from '../../../client/edges/registry-from-edges.ts'
+import { featureStep } from '../../../client/feature-steps.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
+import { featureSetting } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { collectLastEarnings } from '../../../features/payments/client/last-earnings.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/confirm-contracts.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
@@ -91,9 +92,10 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
     await requireOtherCopies(chain, { peerKey }, printerFor(options))
   if (step === 'unbond') await warnOfLastNameServer(chain, peerKey, settings['domains.roots'].split(','))
   let collected = 0n
-  if (step === 'withdraw' && !options.discardEarnings) {
+  const collectLastEarnings = featureStep('collectLastEarnings')
+  if (step === 'withdraw' && !options.discardEarnings && collectLastEarnings) {
     const request = await chainRequestFor({ ...options, ...edgeAccount(data, settings) })
-    const hasPrices = settings['payments.prices'] !== ''
+    const hasPrices = Boolean(featureSetting(settings, 'payments.prices'))
     collected = await collectLastEarnings(
       { ...request, data, owner: before.owner, openWallet: async () => wallet },
       hasPrices,

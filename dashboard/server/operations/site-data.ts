@@ -1,4 +1,4 @@
-// Operations on what a site stores and runs: secrets, its application and its services.
+// Operations on the secrets of a site.
 
 import * as v from 'valibot'
 import { requireYes } from '../../../client/operations/signed-request.ts'

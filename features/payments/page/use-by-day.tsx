@@ -5,8 +5,9 @@ import { useState } from 'preact/hooks'
 import { Chart } from '../../../dashboard/page/controls/chart.tsx'
 import { Table } from '../../../dashboard/page/controls/layout.tsx'
 import { Shares } from '../../../dashboard/page/controls/lists.tsx'
-import { barsOf, inxtText, sumsByCause } from '../../../dashboard/page/format-amounts.ts'
+import { inxtText } from '../../../dashboard/page/format-amounts.ts'
 import type { Receipt, UseOfDay } from '../overviews/payment-sums.ts'
+import { barsOf, sumsByCause } from './day-sums.ts'
 
 interface UseByDayProps {
   readonly rows: readonly UseOfDay[]

@@ -1,5 +1,4 @@
-// Connects payments to an edge: its ledger and bills, its prices, and the statements for owners. Networks whose
-// contracts take no bills have none of this.
+// The ledger and the bills of an edge, and the statements for owners.
 
 import { toHex } from '../../../base/bytes.ts'
 import { isFault } from '../../../base/fault.ts'
@@ -7,39 +6,20 @@ import { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { isDamage, isEnvironmental } from '../../../base/io/database.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { parseAmount } from '../../../base/text/token-amount.ts'
-import type { UnpaidCause } from '../../../base/text/unpaid-text.ts'
-import type { Routes } from '../../../edge/dependencies.ts'
 import { publicKeyOf } from '../../../overlay/peer-id.ts'
 import type { EdgeEntry } from '../../../registry-contract/names/registry-state.ts'
 import { PaymentContracts } from '../../../registry-contract/payments/io/read-payments.ts'
-import { parsePrices } from '../../../registry-contract/payments/prices.ts'
+import type { Prices } from '../../../registry-contract/payments/prices.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
-import type { BaseHost, Service } from '../../../services/host.ts'
+import type { OwnedName, PaymentChain, PaymentPart } from '../../../services/early-parts.ts'
+import type { BaseHost } from '../../../services/host.ts'
 import { Billing } from './billing.ts'
-import { PriceLists } from './edge-prices.ts'
-import { createSender, type SendingChain } from './io/claim-sender.ts'
+import { createSender } from './io/claim-sender.ts'
 import { Ledger, ledgerFile, openLedgerFile } from './io/ledger.ts'
 import { LedgerCopies } from './io/ledger-copies.ts'
 import { RefusalNotices } from './refusal-notices.ts'
 import { reportRoutes } from './report-routes.ts'
-import { type StatementParts, statementRoute } from './statement-route.ts'
-
-export interface PaymentChain extends SendingChain, Pick<StatementParts, 'contractOwners'> {}
-
-type OwnedName = { readonly label: string; readonly owner: string }
-
-export interface PaymentPart extends Service {
-  readonly routes: Routes
-  /** Returns why this edge refuses a site as unpaid, if it does. */
-  readonly causeOfRefusal: (name: OwnedName) => UnpaidCause | undefined
-  /** A refusal reaches visitors only once the DNS answers that named this edge for the site have expired. */
-  readonly refusesVisitors: (name: OwnedName) => boolean
-  /** Returns the labels that are refused for their present or a former owner. */
-  readonly refusedSites: () => readonly string[]
-  readonly prices: PriceLists['current']
-  /** Calls `action` when other sites are refused. */
-  readonly onChange: (action: () => void) => void
-}
+import { statementRoute } from './statement-route.ts'
 
 const countsPerPeriod = 6
 const creditMs = 60_000
@@ -49,22 +29,15 @@ const marginMs = 20
 const spreadMs = 10_000
 const retryMs = 2000
 
-/** Faults as `openDatabase`, and `config/invalid` for prices. */
-export async function openPayments(host: BaseHost, chain: PaymentChain): Promise<PaymentPart> {
+/** Faults as `openDatabase`. */
+export async function openBilling(
+  host: BaseHost,
+  chain: PaymentChain,
+  prices: Prices,
+): Promise<Omit<PaymentPart, 'prices'>> {
   const { settings, log, stack, usage, peers, registry, clock, networkId } = host
   const { addresses, endpoints, contractOwners } = chain
   const nowS = (): number => Math.floor(host.date() / 1000)
-  const prices = parsePrices(settings['payments.prices'])
-  const lists = new PriceLists(host, prices)
-  if (addresses.contracts.EdgePayments === undefined || addresses.paymentFormat === undefined)
-    return {
-      routes: {},
-      causeOfRefusal: () => undefined,
-      refusesVisitors: () => false,
-      refusedSites: () => [],
-      prices: lists.current,
-      onChange() {},
-    }
   const rpc = {
     call: (method: string, params: readonly unknown[]) =>
       firstAnswer(endpoints, one => one.call(method, params)),
@@ -161,7 +134,6 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     causeOfRefusal,
     refusesVisitors: name => causeOfRefusal(name) !== undefined && notices.hasEnded(name.label),
     refusedSites: () => opened?.billing.refusedSites() ?? [],
-    prices: lists.current,
     onChange: action => void actions.push(action),
   }
 }

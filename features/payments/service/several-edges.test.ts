@@ -11,8 +11,8 @@ import { startDevchain } from '../../../registry-contract/io/deployment/testing-
 import { periodStart } from '../../../registry-contract/payments/bills.ts'
 import { ann, TestNetwork } from '../../../services/testing-host.ts'
 import type { Usage, UsageLog } from '../../../services/usage/api/usage.ts'
+import { openPayments } from '../edge.ts'
 import { Ledger, openLedgerFile } from './io/ledger.ts'
-import { openPayments } from './payments.ts'
 
 const { periodS } = deploymentPresets.devnet.payments
 

@@ -11,6 +11,7 @@ import { readJson, writeWhole } from '../../../../base/io/file.ts'
 import { mirrorOf } from '../../../../base/io/state-file.ts'
 import { amountText } from '../../../../base/text/token-amount.ts'
 import type { Settings } from '../../../../config/all-settings.ts'
+import { featureSetting } from '../../../../config/all-settings.ts'
 import {
   encodeOffer,
   encodeOfferSummary,
@@ -86,7 +87,7 @@ export async function removeOffer(peers: Pick<Peers, 'records' | 'self'>, folder
 
 /** Returns the parts of an offer that do not depend on the free room. */
 export function termsOf(settings: Settings): Omit<Offer, 'processors' | 'memoryBytes'> {
-  const prices = parsePrices(settings['payments.prices'])
+  const prices = parsePrices(`${featureSetting(settings, 'payments.prices') ?? ''}`)
   const inxt = (name: PriceName): number => Number(amountText(prices[name] ?? 0n))
   return {
     cpuHourInxt: inxt('cpu-hour'),

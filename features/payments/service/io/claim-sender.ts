@@ -2,22 +2,17 @@
 
 import { join } from 'node:path'
 import { Fault } from '../../../../base/fault.ts'
-import type { Addresses } from '../../../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../../../registry-contract/io/json-rpc.ts'
-import type { Wallet, WalletKey } from '../../../../registry-contract/io/wallet/wallet.ts'
+import type { Wallet } from '../../../../registry-contract/io/wallet/wallet.ts'
 import { firstAnswer } from '../../../../registry-contract/sync/first-answer.ts'
 import { parseQuantity } from '../../../../registry-contract/sync/parse-answers.ts'
+import type { PaymentChain } from '../../../../services/early-parts.ts'
 import type { BaseHost } from '../../../../services/host.ts'
 import type { Sender } from '../billing.ts'
 
 type Context = Pick<BaseHost, 'settings' | 'folder'>
 
-export interface SendingChain {
-  readonly addresses: Addresses
-  readonly endpoints: readonly Rpc[]
-  /** Resolves with undefined if the server has no wallet. */
-  readonly readKey: () => Promise<WalletKey | undefined>
-}
+type SendingChain = Omit<PaymentChain, 'contractOwners'>
 
 /** Fault `payment/refused` if the server has no key. */
 async function openEdgeWallet(

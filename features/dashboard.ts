@@ -1,0 +1,3 @@
+// The routes that the features add to the dashboard's server (dashboard/server/feature-routes.ts).
+
+export * as payments from './payments/dashboard.ts'
