@@ -23,8 +23,8 @@ import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 
 interface Reader {
-  /** May return the items of other sites too. */
-  read(backup: UnpackedBackup, site: string): Promise<SavedItem[]>
+  /** Without `site`, returns the items of all sites. */
+  read(backup: UnpackedBackup, site?: string): Promise<SavedItem[]>
   /** Replaces `read` in a list of the contents. */
   list?(backup: UnpackedBackup): Promise<{ name: string }[]>
   /** By default, the files of sites are unpacked, and no volumes. */
@@ -56,7 +56,7 @@ export async function edgeContents(file: string, options: { json: boolean }): Pr
   const items: { kind: string; name: string }[] = []
   for (const kind of new Set([...firstKinds, ...Object.keys(readers)])) {
     const { read, list = read } = readers[kind] ?? {}
-    for (const name of ((await list?.(backup, '')) ?? []).map(item => item.name).sort())
+    for (const name of ((await list?.(backup)) ?? []).map(item => item.name).sort())
       items.push({ kind, name })
   }
   const { createdAt, without, lost } = backup.manifest
