@@ -2,17 +2,15 @@
 
 import { Argument } from 'commander'
 import { completionScript, shells } from './completion.ts'
-import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
 import { addFeatures } from './program/feature-commands.ts'
-import { addFunctions } from './program/functions.ts'
+import { addLogs, addTrusted } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
 import { addHelp } from './program/help.ts'
 import { addKeys } from './program/keys.ts'
 import { addNames } from './program/names.ts'
 import { addFaucet, addNetworks } from './program/networks.ts'
 import { example } from './program/options.ts'
-import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
 import { addPublishing, addReceipts } from './program/publish.ts'
 import { addResolver } from './program/resolver.ts'
@@ -40,13 +38,12 @@ addRules(program)
 addFeatures('sites', program)
 
 program.commandsGroup('Functions of a site:')
-addFunctions(program)
+addLogs(program)
 addFeatures('functions', program)
+addTrusted(program)
 
 program.commandsGroup('Applications and services:')
 addFeatures('applications', program)
-addServices(program)
-addDiscovery(program)
 
 program.commandsGroup('Domains:')
 addDomains(program)
@@ -63,7 +60,6 @@ program.commandsGroup('Open networks:')
 addNames(program)
 addTeams(program)
 addWallet(program)
-addPayments(program)
 addFeatures('openNetworks', program)
 addReceipts(program)
 addFaucet(program)

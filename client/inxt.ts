@@ -212,66 +212,18 @@ export type { ReplacedKeys, ReplaceKeysRequest } from './theft/replace-keys.ts'
 
 // ## Values, databases and buckets
 
-const data = () => import('./key-value/site-data.ts')
-export const listValues = lazy(data, 'listValues')
-export const getValue = lazy(data, 'getValue')
-export const putValue = lazy(data, 'putValue')
-export const deleteValue = lazy(data, 'deleteValue')
-export const recoverStore = lazy(() => import('./key-value/recover-store.ts'), 'recoverStore')
-export const listDatabases = lazy(data, 'listDatabases')
-export const queryDatabase = lazy(data, 'queryDatabase')
-export const exportDatabase = lazy(data, 'exportDatabase')
-export const importDatabase = lazy(data, 'importDatabase')
-export const exportDatabaseFile = lazy(data, 'exportDatabaseFile')
-export const importDatabaseFile = lazy(data, 'importDatabaseFile')
-export const migrateDatabase = lazy(() => import('./key-value/sql/migrate-database.ts'), 'migrateDatabase')
-export const deleteDatabase = lazy(data, 'deleteDatabase')
-const restoring = () => import('./key-value/sql/restore-database.ts')
-export const listRestorePoints = lazy(restoring, 'listRestorePoints')
-export const restoreDatabase = lazy(restoring, 'restoreDatabase')
-export const listObjects = lazy(data, 'listObjects')
-export const downloadObject = lazy(data, 'downloadObject')
-export const getObject = lazy(data, 'getObject')
-export const putObject = lazy(data, 'putObject')
-export const putFolder = lazy(data, 'putFolder')
-export const deleteObject = lazy(data, 'deleteObject')
 const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
-export type { RestoredDatabase, RestorePoint } from '../services/key-value/api/database-operations.ts'
-export type { ListedObjects } from './functions/site-bucket.ts'
-export type {
-  DatabaseRequest,
-  DataRequest,
-  KeyRange,
-  ObjectRequest,
-  QueryRows,
-  ValueRequest,
-} from './key-value/site-data.ts'
-export type { ListedValues } from './key-value/site-values.ts'
-export type { MigratedDatabase, MigrationRequest } from './key-value/sql/migrate-database.ts'
-export type { RestorePointsRequest, RestoreRequest } from './key-value/sql/restore-database.ts'
 export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 
 // ## Secrets
 
-const secrets = () => import('./functions/site-secrets.ts')
+const secrets = () => import('./secrets/site-secrets.ts')
 export const listSecrets = lazy(secrets, 'listSecrets')
 export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
-export type { ListedSecret, SecretRequest, SetSecretsRequest } from './functions/site-secrets.ts'
-
-// ## Services
-
-export const registerService = lazy(() => import('./discovery/register-service.ts'), 'registerService')
-export const forwardService = lazy(() => import('./discovery/forward-service.ts'), 'forwardService')
-export const listServices = lazy(() => import('./discovery/registered-services.ts'), 'listServices')
-export const setServiceState = lazy(() => import('./discovery/registered-services.ts'), 'setServiceState')
-export const removeService = lazy(() => import('./discovery/registered-services.ts'), 'removeService')
-export type { ForwardedService, ForwardRequest } from './discovery/forward-service.ts'
-export type { RegisteredService, RegistrationRequest } from './discovery/register-service.ts'
-export type { ServiceRequest, ServicesRequest } from './discovery/registered-services.ts'
-export type { OfferRequest } from './discovery/registration-steps.ts'
+export type { ListedSecret, SecretRequest, SetSecretsRequest } from './secrets/site-secrets.ts'
 
 // ## Domains and their records
 
@@ -383,28 +335,6 @@ export const moveToTeam = lazy(() => import('./team/move-to-team.ts'), 'moveToTe
 export type { MovedSite, MoveRequest } from './team/move-to-team.ts'
 export type { ChangedTeam, GrantRequest, OpenTeamMember, TeamRequest } from './team/open-team-requests.ts'
 
-// ## Payments on open networks
-
-const account = () => import('./payments/account-requests.ts')
-export const readAccount = lazy(account, 'readAccount')
-export const deposit = lazy(account, 'deposit')
-export const setAccountRules = lazy(account, 'setAccountRules')
-export const withdraw = lazy(account, 'withdraw')
-export const cancelWithdrawal = lazy(account, 'cancelWithdrawal')
-export const allowEdges = lazy(account, 'allowEdges')
-export const dropEdges = lazy(account, 'dropEdges')
-export const acceptSites = lazy(account, 'acceptSites')
-export const reviewAccount = lazy(account, 'reviewAccount')
-export type { AccountState } from './payments/account-overview.ts'
-export type {
-  AllowRequest,
-  ChangedAccount,
-  ReviewRequest,
-  RulesRequest,
-} from './payments/account-requests.ts'
-export type { Review } from './payments/review-edges.ts'
-export type { AccountRequest } from './payments/send-changes.ts'
-
 // ## Wallets
 
 export const createWalletFile = lazy(() => import('./wallet/create-wallet-file.ts'), 'createWalletFile')
@@ -417,15 +347,10 @@ export type { WalletFileRequest } from './wallet/create-wallet-file.ts'
 export type { AddressRequest, Balance } from './wallet/read-balance.ts'
 export type { FundsRequest } from './wallet/send-funds.ts'
 
-// ## Earnings, bills and receipts
+// ## Receipts
 
-export const readEarnings = lazy(() => import('./payments/earnings.ts'), 'readEarnings')
-export const claimEarnings = lazy(() => import('./payments/earnings.ts'), 'claimEarnings')
-export const checkBills = lazy(() => import('./payments/verify-bills.ts'), 'checkBills')
 export const readReceipts = lazy(() => import('./publish/receipts.ts'), 'readReceipts')
 export const verifyReceipts = lazy(() => import('./publish/receipts.ts'), 'verifyReceipts')
-export type { CollectedEarnings, Earnings, EarningsRequest } from './payments/earnings.ts'
-export type { BillsRequest, VerifiedBill } from './payments/verify-bills.ts'
 export type { CheckedReceipt } from './publish/receipts.ts'
 
 // ## Contracts of an open network

@@ -10,7 +10,6 @@ import { certificateSettings } from './certificate-settings.ts'
 import { chainSettings } from './chain-settings.ts'
 import { clientSettings } from './client-settings.ts'
 import { contentSettings } from './content-settings.ts'
-import { discoverySettings } from './discovery-settings.ts'
 import { dnsSettings } from './dns-settings.ts'
 import { domainSettings } from './domain-settings.ts'
 import { edgeSettings } from './edge-settings.ts'
@@ -19,7 +18,6 @@ import { functionSettings } from './function-settings.ts'
 import { httpSettings } from './http-settings.ts'
 import { ipfsSettings } from './ipfs-settings.ts'
 import { overlaySettings } from './overlay-settings.ts'
-import { paymentSettings } from './payment-settings.ts'
 import type { SettingDefinition } from './setting-definition.ts'
 import { siteSettings } from './site-settings.ts'
 import { zoneSettings } from './zone-settings.ts'
@@ -31,7 +29,6 @@ export const settingDefinitions = {
   ...cacheSettings,
   ...siteSettings,
   ...functionSettings,
-  ...discoverySettings,
   ...certificateSettings,
   ...contentSettings,
   ...ipfsSettings,
@@ -41,7 +38,6 @@ export const settingDefinitions = {
   ...zoneSettings,
   ...chainSettings,
   ...ensSettings,
-  ...paymentSettings,
   ...mergeTables(features),
 } as const satisfies Record<string, SettingDefinition>
 

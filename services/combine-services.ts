@@ -6,12 +6,15 @@ import type { Service } from './host.ts'
 
 /** The type makes the compiler demand a line for each new part. */
 const parts: Record<Exclude<keyof Service, 'routes'>, true> = {
+  siteSecrets: true,
   functions: true,
+  smokeTest: true,
   application: true,
   proxy: true,
   requestLog: true,
   acceptClient: true,
   decryptRuleFile: true,
+  stores: true,
   storeReplicas: true,
   tunnels: true,
   connectTunnel: true,

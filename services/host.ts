@@ -22,10 +22,17 @@ import type { Settings } from '../config/all-settings.ts'
 import type { ObjectLists } from '../content/io/object-lists.ts'
 import type { ReferenceHolders } from '../content/io/reference-holders.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
-import type { Routes, SiteFunctions, Sites } from '../edge/dependencies.ts'
+import type {
+  Content,
+  FunctionVersion,
+  Routes,
+  SecretsOf,
+  SiteFunctions,
+  Sites,
+} from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
-import type { Origin } from '../edge/proxy/origin-messages.ts'
+import type { Origin, OriginAnswer, OriginRequest } from '../edge/proxy/origin-messages.ts'
 import type { OtherEdges, SavedResponses } from '../edge/proxy/other-edges.ts'
 import type { Handler } from '../edge/semantics/message.ts'
 import type { CallerCheck, Permit } from '../edge/serve-route.ts'
@@ -45,7 +52,9 @@ import type { Respond } from '../resolver/authoritative/responder.ts'
 import type { ClientPrefix } from '../resolver/selection/client-subnet.ts'
 import type { Names } from '../resolver/zone/registered-names.ts'
 import type { Zone } from '../resolver/zone/zone.ts'
+import type { Program } from './function-files/load-program.ts'
 import type { AcceptClient } from './io/accept-client.ts'
+import type { MigrationTarget } from './key-value/apply-migrations.ts'
 import type { StoreReplicas } from './monitoring/isolation.ts'
 import type { ProcessMemory } from './process-memory.ts'
 import type { SiteLogs } from './site-logs.ts'
@@ -134,7 +143,13 @@ export interface Host extends BaseHost {
 /** What a service adds to an edge. Each route and each other member belongs to one service (combine-services.ts). */
 export interface Service {
   readonly routes?: Routes
+  readonly siteSecrets?: SharedPart & {
+    readonly of: SecretsOf
+    /** Returns content that also has the private files of sites, for their functions and for admitted visitors. */
+    withGuardedFiles(content: Content): Content
+  }
   readonly functions?: FunctionService
+  readonly smokeTest?: Pick<SiteFunctions, 'connect'>
   readonly application?: OpenApplication & SharedPart
   readonly proxy?: OtherEdges & {
     /** Called once with the request pipeline, which serves the edges that use this one as their shield. */
@@ -152,6 +167,13 @@ export interface Service {
     path: string,
     signal: AbortSignal,
   ) => Promise<Uint8Array | undefined>
+  readonly stores?: {
+    /** Returns the live edge that leads a site's stores, also while they sleep. Asks no other edge. */
+    readonly homeOf: (label: string) => string | undefined
+    readonly erase: (space: string) => void
+    /** Returns the live databases and the log of a site. */
+    readonly targetOf: (label: string) => MigrationTarget
+  }
   /** Returns the replicas of each store that this edge knows. */
   readonly storeReplicas?: () => readonly StoreReplicas[]
   readonly tunnels?: {
@@ -193,6 +215,15 @@ interface SharedPart {
 }
 
 export interface FunctionService extends SiteFunctions, SharedPart {
+  /** With `isOnlyHere`, the request is not passed on to another edge. */
+  request(
+    site: FunctionVersion,
+    route: string,
+    request: OriginRequest,
+    options?: { readonly isOnlyHere: boolean },
+  ): Promise<OriginAnswer>
+  /** Returns the program of a version, including its private code and options. Faults: function/*. */
+  programOf(version: FunctionVersion): Promise<Program>
   /** Ends all processes after their background work, for which they may need the workers. */
   drain(): Promise<void>
 }

@@ -17,20 +17,23 @@ import { callEdge } from '../base/io/edge-client.ts'
 import { seededRandom } from '../base/random.ts'
 import { MachineCheck } from '../cli/commands/edge/check-machine.ts'
 import { openChainFor } from '../cli/open-chain.ts'
-import { checkPayments } from '../client/checks/check-payments.ts'
 import { diagnoseFrom } from '../client/checks/diagnose.ts'
 import type { Network } from '../client/network/network-profile.ts'
-import { paidEdges } from '../client/payments/paid-edges.ts'
-import { Statements } from '../client/payments/statements.ts'
 import { readSettings } from '../config/io/read-settings.ts'
+import { createDashboard } from '../dashboard/server/dashboard-api.ts'
+import { paymentApi } from '../features/payments/api.ts'
+import { checkPayments } from '../features/payments/client/check-payments.ts'
+import { paidEdges } from '../features/payments/client/paid-edges.ts'
+import { Statements } from '../features/payments/client/statements.ts'
 import type {
   AccountDetails,
   AccountOverview,
   EarningsDetails,
   EarningsOverview,
-} from '../dashboard/overviews/payment-sums.ts'
-import { PublicNetwork } from '../dashboard/overviews/public-network.ts'
-import { createDashboard } from '../dashboard/server/dashboard-api.ts'
+} from '../features/payments/overviews/payment-sums.ts'
+import { publicOverviews } from '../features/payments/public-reads.ts'
+import { ledgerFile, openLedgerFile } from '../features/payments/service/io/ledger.ts'
+import type { CopyParts } from '../features/payments/service/io/ledger-copies.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../registry-contract/io/chain-endpoint.ts'
@@ -44,9 +47,6 @@ import { accountInterface, billsOn, termsCall } from '../registry-contract/payme
 import { pricesToJson } from '../registry-contract/payments/prices.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { requireNotWithdrawn } from '../services/chain/io/withdrawal-mark.ts'
-import { paymentApi } from '../services/payments/api/payments.ts'
-import { ledgerFile, openLedgerFile } from '../services/payments/io/ledger.ts'
-import type { CopyParts } from '../services/payments/io/ledger-copies.ts'
 import { Economy, styles, timings } from '../sim/economy/attacks.ts'
 import { createDashboardClient } from './dashboard-client.ts'
 import { startCommandProcess } from './e2e/command-process.ts'
@@ -511,8 +511,8 @@ describe('payments', () => {
     const [{ wei }] = overview.spending as [AccountOverview['spending'][number]]
     const billed = JSON.parse(await client.get(`/earnings?edge=${edges[1].address}`)) as EarningsOverview
     assert.deepEqual([billed.days, billed.monthWei], [overview.spending, `${120n * BigInt(wei)}`])
-    const page = new PublicNetwork({ ...network.chain, suffix: 'inxt', askAny: assert.fail })
-    assert.deepEqual((await page.payments.account(owner.address, network.now)).spending, overview.spending)
+    const page = publicOverviews({ ...network.chain, registeredEdges: assert.fail })
+    assert.deepEqual((await page.account(owner.address, network.now)).spending, overview.spending)
 
     const [verified] = await inxt('earnings', 'verify', ...words)
     assert.deepEqual([verified.address, verified.recomputed], [edges[1].address, verified.claimed])

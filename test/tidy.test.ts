@@ -62,12 +62,9 @@ const mayImport: Record<string, readonly string[]> = {
     'overlay',
     'registry-contract',
     'resolver',
-    'services/discovery',
     'services/domains/domain-history.ts',
     'services/health/io/probe-server.ts',
     'services/content/io/agreed-version.ts',
-    'services/key-value',
-    'services/payments',
     'services/io',
   ],
   cli: [...parts, 'migrations', 'daemon', 'local-resolver', 'client', 'dashboard/server'],
@@ -87,12 +84,13 @@ const sharedServices = ['access', 'chain', 'content', 'health', 'io']
 const servicesUsedBy: Record<string, readonly string[]> = {
   backups: ['domains', 'key-value'],
   certificates: ['domains'],
-  functions: ['key-value'],
   monitoring: ['backups', 'domains', 'names', 'usage'],
   partners: ['backups'],
-  privacy: ['functions'],
+  privacy: ['function-files'],
   recovery: ['backups', 'domains', 'partners', 'team'],
+  secrets: ['function-files', 'key-value'],
   selection: ['reputation'],
+  'smoke-test': ['function-files', 'key-value', 'secrets'],
 }
 /** Routes, shared types and their texts, which the services and the folders above them may import. */
 const isApi = (path: string): boolean =>
@@ -111,6 +109,10 @@ const layers: Readonly<Record<string, string>> = {
   commands: 'cli',
   'program.ts': 'cli',
   'operations.ts': 'dashboard/server',
+  dashboard: 'dashboard/server',
+  'dashboard.ts': 'dashboard/server',
+  overviews: 'dashboard/overviews',
+  'public-reads.ts': 'dashboard/overviews',
   page: 'dashboard/page',
   'pages.tsx': 'dashboard/page',
 }

@@ -3,9 +3,8 @@
 import { withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { admissionFindings, findingText } from '../edges/dwindling-edges.ts'
+import { featureStep } from '../feature-steps.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
-import { paidEdgeFindings } from '../payments/gone-edges.ts'
-import { OwnerAccount } from '../payments/owner-account.ts'
 import { openChainOf } from './publication-session.ts'
 
 /** Only the edges that have just confirmed the version are asked. A fault gives no warning: the site is live. */
@@ -17,7 +16,7 @@ export async function dwindlingWarnings(
   const ofAccount = async () => {
     await using chain = await openChainOf(request, live)
     const { owner } = await readName(chain.reader, chain.addresses, name)
-    return await paidEdgeFindings(await OwnerAccount.read(chain, owner.toLowerCase()), live)
+    return await featureStep('paidEdgeFindings')?.(chain, owner.toLowerCase(), live)
   }
   const [admitted, paid = []] = await Promise.all([
     admissionFindings(live, name),

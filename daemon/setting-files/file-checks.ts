@@ -20,7 +20,6 @@ import {
 } from '../../services/certificates/io/certificate-files.ts'
 import { addDenyFile } from '../../services/content/io/load-deny-list.ts'
 import { readCountryFile } from '../../services/io/country-file.ts'
-import { readServersFile } from '../../services/key-value/io/servers-file.ts'
 import { readClientMap } from '../../services/selection/io/open-client-map.ts'
 import { faultOfCaddy } from '../http/caddy-version.ts'
 
@@ -84,7 +83,6 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
     },
   },
   'redis.engine': { check: reading(requireProgram), filesIn: ifPath },
-  'redis.serversFile': { check: async file => (await readServersFile(file)).problems, isRequired: always },
   ...mergeTables(features),
   'content.denyLists': {
     async check(file) {

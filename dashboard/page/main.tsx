@@ -12,8 +12,6 @@ import { EdgePage } from './network/edge-page.tsx'
 import { NetworkPage } from './network/network-page.tsx'
 import { NetworkContext, type NetworkState, useNetworkState } from './network/network-state.tsx'
 import { isSite, isTeamAddress } from './network-source.ts'
-import { Earnings } from './payments/earnings.tsx'
-import { Spending } from './payments/spending.tsx'
 import { useRoute } from './route.tsx'
 import { Sites } from './sites/sites.tsx'
 import { History } from './team/history.tsx'
@@ -30,8 +28,6 @@ const titles: Readonly<Record<string, string>> = {
   members: 'Members',
   keys: 'Keys',
   history: 'History',
-  spending: 'Spending',
-  earnings: 'Earnings',
 }
 
 const featuresOf = (kind: string): string[] =>
@@ -46,13 +42,11 @@ function pagesOf(network: NetworkState | undefined): string[] {
       ? isSite
         ? []
         : ['monitoring', 'members', ...featuresOf('private'), 'keys', 'history']
-      : ['spending', 'earnings', ...featuresOf('open')],
+      : featuresOf('open'),
   )
 }
 
 function Content({ page, below }: { readonly page: string; readonly below: readonly string[] }) {
-  if (page === 'spending') return <Spending />
-  if (page === 'earnings') return <Earnings />
   if (page === 'network') return below[0] ? <EdgePage key={below[0]} address={below[0]} /> : <NetworkPage />
   const feature = featurePages.get(page)
   if (feature) return <feature.Page />

@@ -10,6 +10,7 @@ import { type PreparedSite, requireClearChoice } from '../../../client/publish/p
 import { optionsFile } from '../../../edge/sites/function-routes.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { startProgress } from '../../brief-progress.ts'
+import type { Trial } from '../../function-trial.ts'
 import { PendingBuild } from '../../pending-build.ts'
 import { noticeTerminal, printNote } from '../../terminal.ts'
 import { recordAnswer } from './incremental-answer.ts'
@@ -86,8 +87,8 @@ async function buildAndPublish(
   const generated = 'generated' in site ? site.generated : undefined
   const hasFunctions = generated?.has(optionsFile) || existsSync(join(site.folder, optionsFile))
   if (hasFunctions && !encrypt) {
-    const { tryFunctions } = await import('../../try-functions.ts')
-    await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
+    const { tryFunctions }: Trial = await import('../../../features/runtime.ts')
+    await tryFunctions?.({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
   }
   await new PublishCommand(request, options, terminal).run(startedAt)
   if (!options.dryRun) await build.settle('keep')
@@ -107,7 +108,7 @@ async function mayHaveSecrets(site: PreparedSite): Promise<boolean> {
   const { contenthash, expiresAt } = await readName(chain.reader, chain.addresses, site.name)
   if (contenthash !== '0x') return true
   if (expiresAt === 0) return false
-  const { listSecrets } = await import('../../../client/functions/site-secrets.ts')
+  const { listSecrets } = await import('../../../client/secrets/site-secrets.ts')
   // An API token may lack the right to list them.
   const secrets = await listSecrets({ ...site, site: site.name }).catch(withoutFault)
   return secrets === undefined || secrets.length > 0

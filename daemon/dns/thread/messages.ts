@@ -13,7 +13,7 @@ import type { AnswerCounts, Share } from '../../../resolver/selection/load-plan.
 import type { PrefixMapData } from '../../../resolver/selection/prefix-map.ts'
 import type { Name } from '../../../resolver/wire/name.ts'
 import type { Site } from '../../../resolver/zone/registered-names.ts'
-import type { DnsScope } from '../../../services/discovery/discovery.ts'
+import type { DnsScope } from '../../../services/early-parts.ts'
 import type { LiveEdge } from '../../../services/live-edges.ts'
 import type { Isolation } from '../../../services/monitoring/isolation.ts'
 import type { KnownPolicy } from '../../../services/selection/edge-policies.ts'

@@ -7,19 +7,15 @@ import { Card, Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { SiteRights } from '../controls/site-rights.tsx'
 import { Empty, Loading, Message, Problem } from '../controls/states.tsx'
-import { Services } from '../discovery/services.tsx'
 import { featureParts } from '../feature-pages.tsx'
 import { sentenceText } from '../format-text.ts'
-import { Objects } from '../functions/objects.tsx'
-import { Secrets } from '../functions/secrets.tsx'
-import { Databases } from '../key-value/databases.tsx'
-import { Values } from '../key-value/values.tsx'
 import type { SitePart } from '../page-parts.tsx'
 import { Origin } from '../proxy/origin.tsx'
 import { NewVersion } from '../publish/publish.tsx'
 import { Versions } from '../publish/versions.tsx'
 import { Logs } from '../request-log/logs.tsx'
 import { Rules } from '../rules/rules.tsx'
+import { Secrets } from '../secrets/secrets.tsx'
 import { Traffic } from '../usage/traffic.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -64,34 +60,7 @@ const allParts: readonly SitePart[] = [
     needs: 'secretNames',
     offer: 'Give secrets to functions, and create keys that publish or purge.',
   },
-  {
-    name: 'values',
-    title: 'Stored values',
-    Part: Values,
-    needs: 'values',
-    offer: 'Read and change the values that functions store.',
-  },
-  {
-    name: 'databases',
-    title: 'Databases',
-    Part: Databases,
-    needs: 'values',
-    offer: 'Query and restore SQL databases.',
-  },
-  {
-    name: 'objects',
-    title: 'Objects',
-    Part: Objects,
-    needs: 'values',
-    offer: 'Upload and download the files in buckets.',
-  },
   ...featureParts,
-  {
-    name: 'services',
-    title: 'Apps and services',
-    Part: Services,
-    offer: 'See the containers and services that run under this name.',
-  },
   { name: 'more', title: 'More', Part: More },
   { name: 'publish', title: 'Publish', Part: NewVersion, needs: 'publish' },
 ]

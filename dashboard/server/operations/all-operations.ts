@@ -14,7 +14,6 @@ import type { Operation } from './operation.ts'
 import { ruleOperations } from './rules.ts'
 import { siteDataOperations } from './site-data.ts'
 import { siteOperations } from './sites.ts'
-import { storageOperations } from './storage.ts'
 
 export const operations = {
   ...keyOperations,
@@ -25,7 +24,6 @@ export const operations = {
   ...domainOperations,
   ...domainImportOperations,
   ...dnssecOperations,
-  ...storageOperations,
   ...monitoringOperations,
   ...edgeOperations,
   ...mergeTables(features),

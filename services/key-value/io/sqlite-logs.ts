@@ -6,17 +6,17 @@ import { existsSync } from 'node:fs'
 import type { DatabaseSync } from 'node:sqlite'
 import { DatabaseDamage } from '../../../base/io/database.ts'
 import type { Position } from '../../lease.ts'
-import { isWritten } from '../leader/replica.ts'
 import {
   type CopyState,
   compareIds,
   type Entry,
   entryBytesMax,
   entryKinds,
+  isWritten,
   type Pointer,
   type StoreLog,
   type StoreLogs,
-} from '../leader/store-log.ts'
+} from '../store-log.ts'
 import { LogFile } from './log-file.ts'
 import {
   entryOf,
