@@ -115,6 +115,7 @@ export async function openTestStores(
       } as unknown as Host
       const path = options.isOnDisk ? join(folder, 'stores.sqlite') : file.path
       const logs = await openSqliteLogs(options.isOnDisk ? { ...file, path, damage } : file)
+      own.defer(() => logs.close())
       const leads = (site: string): boolean => logs.of(site).state?.vote.candidate === peer
       const { attach, keysOf, internalKeysOf, isUnused } = await openStores(host, logs, earlier)
       const defaults = { authenticate: () => () => true, onCommands() {}, spaceOf: (site: string) => site }
