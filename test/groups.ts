@@ -5,6 +5,7 @@
 
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { inLayer } from './feature-layers.ts'
 
 export const root = join(import.meta.dirname, '..')
 /** The next run starts with the files that failed in the last one. */
@@ -125,7 +126,7 @@ export function processesOf(files: readonly string[], kind: Kind): readonly (rea
     const processes = together.length > 0 ? [together, ...alone] : alone
     return processes.sort(([a], [b]) => rank(a!) - rank(b!))
   }
-  const groupOf = (file: string): number => unitGroups.findIndex(folders => folders.test(file))
+  const groupOf = (file: string): number => unitGroups.findIndex(folders => folders.test(inLayer(file)))
   return Object.values(Object.groupBy(own, groupOf)).map(group => group!)
 }
 

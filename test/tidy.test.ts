@@ -7,6 +7,7 @@ import { basename, dirname, join, normalize } from 'node:path'
 import { describe, test } from 'node:test'
 import pinnedPackages from '../base/io/pinned-packages.json' with { type: 'json' }
 import { features } from '../features/index.ts'
+import { inLayer } from './feature-layers.ts'
 import { incompleteEntries, packagesToPin } from './lock.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -91,36 +92,16 @@ const servicesUsedBy: Record<string, readonly string[]> = {
   secrets: ['function-files', 'key-value'],
   selection: ['reputation'],
   'smoke-test': ['function-files', 'key-value', 'secrets'],
+  'features/functions': ['features/stores', 'function-files', 'key-value', 'secrets'],
+  'features/ipfs': ['gateway'],
+  'features/partners': ['backups', 'domains', 'notifications', 'partners'],
+  'features/stores': ['key-value'],
 }
 /** Routes, shared types and their texts, which the services and the folders above them may import. */
 const isApi = (path: string): boolean =>
   /^((services|features)\/[^/]+|local-resolver)\/api(\.ts$|\/)/.test(path)
 const featureOf = (path: string) => /^features\/([^/]+)\//.exec(path)?.[1]
 const isFeatureList = (path: string): boolean => /^features\/[^/]+$/.test(path)
-/** The layer whose rules apply to each part of a feature. */
-const layers: Readonly<Record<string, string>> = {
-  service: 'services',
-  'edge.ts': 'services',
-  'settings.ts': 'config',
-  client: 'client',
-  'library.ts': 'client',
-  'client-steps.ts': 'client',
-  'server.ts': 'cli',
-  commands: 'cli',
-  'program.ts': 'cli',
-  'operations.ts': 'dashboard/server',
-  dashboard: 'dashboard/server',
-  'dashboard.ts': 'dashboard/server',
-  overviews: 'dashboard/overviews',
-  'public-reads.ts': 'dashboard/overviews',
-  page: 'dashboard/page',
-  'pages.tsx': 'dashboard/page',
-}
-/** Returns the path that a feature's file would have in its layer, and other paths unchanged. */
-const inLayer = (path: string): string =>
-  path.replace(/^features\/([^/]+)\/([^/]+)/, (all, name, part) =>
-    layers[part] ? `${layers[part]}/${name}` : all,
-  )
 const typeImports = /^import type \{[^}]*\} from '.*'$/gm
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
@@ -201,9 +182,10 @@ describe('rules of the source', () => {
   })
 
   test('a service runs only the code of shared services, and of those that the table names', () => {
-    const serviceOf = (path: string) => /^services\/([^/]+)\//.exec(path)?.[1]
-    const findings = sources.flatMap(({ path, text, folder }) => {
-      if (folder !== 'services') return []
+    const serviceOf = (path: string) =>
+      /^(services|features)\/[^/]+(?=\/)/.exec(path)?.[0].replace('services/', '')
+    const findings = sources.flatMap(({ path, text }) => {
+      if (!inLayer(path).startsWith('services/')) return []
       const own = serviceOf(path)
       const allowed = [undefined, own, ...sharedServices, ...(servicesUsedBy[own ?? ''] ?? [])]
       return importsOf(path, text.replace(typeImports, ''))
