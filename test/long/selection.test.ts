@@ -9,7 +9,7 @@ import { type Suite, suites } from './suites.ts'
 const table = {
   dns: { summary: '', command: 'test/dns.ts', covers: ['resolver', 'docs/dns.md'] },
   'dns-slow': { summary: '', command: 'test/dns.ts --slow', covers: [] },
-  'web-1': { summary: '', command: 'test/web/main.ts', covers: ['edge/cache'] },
+  'web-1': { summary: '', command: 'test/web/main.ts', covers: ['edge/cache', 'client'] },
   'web-2': { summary: '', command: 'test/web/main.ts', preparation: 'test/pack.ts x64', covers: [] },
   templates: { summary: '', command: 'test/templates.ts', covers: [], needsArguments: true },
 } satisfies Record<string, Suite>
@@ -48,6 +48,8 @@ describe('long suites by change', () => {
     'resolver/wire/name.ts': ['dns'],
     'docs/dns.md': ['dns'],
     'edge/cache/store.ts': ['web-1'],
+    'features/shop/client/orders.ts': ['web-1'],
+    'features/shop/service/orders.ts': [],
     'edge/cache-keys.ts': [],
     'edge/get.ts': [],
     'resolver/wire/name.test.ts': [],

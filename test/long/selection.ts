@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path'
 import { importsOf } from '../changed/inputs.ts'
+import { inLayer } from '../feature-layers.ts'
 import type { Suite } from './suites.ts'
 
 type Suites = Readonly<Record<string, Suite>>
@@ -51,7 +52,7 @@ export function coversChange(
   const covered = [...sharedFiles, ...suite.covers, ...(ownFolder === 'test' ? [] : [ownFolder])]
   const isCovered = (path: string): boolean =>
     !path.endsWith('.test.ts') && covered.some(part => path === part || path.startsWith(`${part}/`))
-  return changed.some(path => imported.has(path) || isCovered(path))
+  return changed.some(path => imported.has(path) || isCovered(path) || isCovered(inLayer(path)))
 }
 
 function testFilesImportedBy(programs: readonly string[], read: (path: string) => string | undefined) {

@@ -18,7 +18,8 @@ export interface Suite {
   readonly needsArguments?: true
 }
 
-const hosting = ['features/containers']
+const hosting = ['features/containers', 'services/io/hosting-places.ts']
+const functions = ['features/functions', 'services/function-files', 'services/secrets', 'services/smoke-test']
 /** The parts of an edge that run even if its sites have only files. */
 const everyEdge = [
   'daemon',
@@ -26,7 +27,12 @@ const everyEdge = [
     .split(' ')
     .map(name => `services/${name}`),
 ]
-const archive = ['deploy', 'native', 'cli/commands/upgrade', 'cli/inxt.mjs']
+const upgrade = [
+  'cli/commands/upgrade',
+  'features/containers/server.ts',
+  'features/containers/commands/server',
+]
+const archive = ['deploy', 'native', ...upgrade, 'cli/inxt.mjs']
 const installation = [...archive, 'docs/installation.md']
 const wordpress = [
   'wordpress',
@@ -159,13 +165,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'the first half of the sample projects, built, published unchanged and used in Chromium',
     command: 'test/frameworks/main.ts --shard 1/2',
     usualS: 318,
-    covers: ['client', 'features/functions', 'services/secrets'],
+    covers: ['client', ...functions],
   },
   'frameworks-2': {
     summary: 'the second half of the sample projects',
     command: 'test/frameworks/main.ts --shard 2/2',
     usualS: 661,
-    covers: ['client', 'features/functions', 'services/secrets'],
+    covers: ['client', ...functions],
   },
   features: {
     summary: 'without each optional feature, the program builds, and publishes and serves a site',
@@ -234,7 +240,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: '30 active sites on one server with 4 GB of memory, and with 1 GB',
     command: 'test/capacity/main.ts',
     usualS: 652,
-    covers: ['features/functions', 'services/secrets', 'features/stores', 'services/key-value'],
+    covers: [...functions, 'features/stores', 'services/key-value'],
   },
   volumes: {
     summary: 'PostgreSQL on three servers loses no row in restarts, a partition and updates',
@@ -323,7 +329,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'the shipped units and a restore, in empty containers',
     ...platform('systemd'),
     usualS: 172,
-    covers: [...archive, 'services/backups', 'cli/commands/resolver', 'docs/resolver/installation.md'],
+    covers: [
+      ...archive,
+      'services/backups',
+      'features/containers/backups.ts',
+      'cli/commands/resolver',
+      'docs/resolver/installation.md',
+    ],
     debian: ['systemd-container', 'dnsmasq-base'],
   },
   'platforms-arm64': {
@@ -359,6 +371,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'resolver',
       'docs/operating/partners.md',
       'services/backups',
+      'features/containers/backups.ts',
     ],
     debian: ['spfquery', 'tcpdump'],
   },
@@ -370,6 +383,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'features/partners',
       'services/partners',
       'services/backups',
+      'features/containers/backups.ts',
       'services/recovery',
       'cli/commands/backups',
       'docs/operating/recovery.md',
@@ -432,7 +446,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'a tunnel as an origin, with middleware, an error page and single sign-on',
     command: 'test/sign-in.ts',
     usualS: 64,
-    covers: ['edge', 'features/functions', 'services/secrets'],
+    covers: ['edge', ...functions],
     conda: ['oauth2-proxy'],
   },
   'behind-proxy': {
@@ -469,7 +483,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     command: 'test/operating-guides/upgrade.ts',
     preparation: 'test/installation/prepare.ts --earlier',
     usualS: 226,
-    covers: ['cli/commands/upgrade', 'docs/upgrade.md'],
+    covers: [...upgrade, 'docs/upgrade.md'],
     debian: ['systemd-container'],
   },
   'web-servers': {
@@ -491,7 +505,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: "random calls to KV and the Cache API, compared with Cloudflare's simulator",
     command: 'test/bindings/main.ts',
     usualS: 92,
-    covers: ['features/functions', 'services/secrets', 'features/stores', 'services/key-value'],
+    covers: [...functions, 'features/stores', 'services/key-value'],
   },
   fuzz: {
     summary: 'one minute of random inputs for the parsers of DNS',
