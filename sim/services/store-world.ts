@@ -1,5 +1,5 @@
-// Edges with the stores of sites (services/key-value/leader/), on a virtual clock and network. Their logs are SQLite
-// databases in memory, and their engine is the embedded one.
+// Edges with the stores of sites (features/stores/service/leader/), on a virtual clock and network. Their logs are
+// SQLite databases in memory, and their engine is the embedded one.
 
 import { setImmediate } from 'node:timers/promises'
 import { Fault, isFault } from '../../base/fault.ts'

@@ -10,7 +10,7 @@ import { valkeyProgram } from '../tools.ts'
 import { ShiftedStore } from './shifted-store.ts'
 
 const { ClockHistory } = await import(resolve(process.argv[2]!, 'base/clock-history.ts'))
-const { RedisEngine } = await import(resolve(process.argv[2]!, 'features/stores/service/io/redis-engine.ts'))
+const { RedisEngine } = await import(resolve(process.argv[2]!, 'services/key-value/io/redis-engine.ts'))
 const date = Date.now()
 const hourMs = 3_600_000
 const expiresAt = date + hourMs
