@@ -1,6 +1,6 @@
 // Settings of the functions of sites: whether this edge runs them, and what they may use.
 
-import { gib, mib, onOff, path, port, type SettingDefinition } from './setting-definition.ts'
+import { gib, mib, onOff, port, type SettingDefinition } from './setting-definition.ts'
 
 /** Time for `waitUntil` work after the last response, as at Cloudflare. */
 export const backgroundMs = 30_000

@@ -25,7 +25,9 @@ test('after any slip, a pattern leaves its file out or is named', async () => {
   const after = fc.constantFrom('', '', ' ', '\t', '\u00a0', ',', ';', ' # why', ' // why', ', *.md', ' *.md')
   const property = fc.property(before, middle, after, (a, b, c) => {
     const pattern = `${a}drafts${b}${c}`
-    assert.ok(ignoreMistake(pattern) ?? createIgnoreList().add(withoutTrailingSpace(pattern)).ignores('drafts/a.txt'))
+    assert.ok(
+      ignoreMistake(pattern) ?? createIgnoreList().add(withoutTrailingSpace(pattern)).ignores('drafts/a.txt'),
+    )
   })
   await fc.assert(property, { seed: 1, numRuns: 1000 })
 })

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { importFiles } from './testing-site.ts'
 
 test('a Netlify form is reported with and without netlify.toml', async () => {
-  const message = /Netlify form in contact\/index\.html.*docs\/publishing\/forms\.md/
+  const message = /Netlify form in contact\/index\.html.*docs\/features\/forms\.md/
   for (const form of ['<form netlify>', '<FORM onsubmit="a => b"\ndata-netlify=true>']) {
     const files = { 'index.html': '', 'contact/index.html': form }
     assert.match((await importFiles(files)).warnings.join(), message)

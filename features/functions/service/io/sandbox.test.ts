@@ -24,7 +24,7 @@ test('a failed installation of the runtime is reported, without paths of the mac
   await assert.rejects(installRuntime(), /npm is not in PATH/)
   assert.throws(requireRuntime, (fault: Fault) => {
     const page = fault.responseLines().join(' ')
-    assert.match(page, /installation with npm failed.*restart the edge.*docs\/reference\/operations\.md/)
+    assert.match(page, /installation with npm failed.*restart the edge.*docs\/operating\/restarts\.md/)
     return !page.includes(folder)
   })
 })
