@@ -22,12 +22,12 @@ test('only these files call the client for pages', () => {
     'client/smoke-test/request-page.ts',
     // The start page of an origin, or a named path.
     'edge/proxy/check-origin.ts',
-    // The pages of a smoke test, in a version that is not live yet.
-    'services/smoke-test/smoke-test-route.ts',
     // Files of sites without functions and origins.
     'services/partners/io/open-wire.ts',
     // The comparison of edges: start pages, named paths and checks of origins.
     'services/reachability/io/check-path.ts',
+    // The pages of a smoke test, in a version that is not live yet.
+    'services/smoke-test/smoke-test-route.ts',
   ])
 })
 
