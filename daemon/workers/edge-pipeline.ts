@@ -17,6 +17,7 @@ import { HostTable } from './host-table.ts'
 import { tenuresOfHosts } from './host-tenures.ts'
 import { openWorkerOrigins } from './origins.ts'
 import { watchAnswers } from './real-answers.ts'
+import { refuseFunctions } from './refuse-functions.ts'
 import { isForMainThread } from './route-requests.ts'
 import { pathBytesPerWorker, workerCount } from './thread-count.ts'
 import { openTraffic } from './traffic.ts'
@@ -95,7 +96,9 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
       denied: (cid, path) => (stored.denied(cid, path) ? 'legal' : undefined),
       ...(settings['gateway.subdomains'] === 'on' && { isServed }),
     },
-    functions: functions && { ...functions, connect: () => functions.connect(forFunctions) },
+    functions: functions
+      ? { ...functions, connect: () => functions.connect(forFunctions) }
+      : refuseFunctions(stored.content),
     secretsOf,
     content,
     protectedRootOf: (label, root) => protectedRootOf(tenureOf(label), root),

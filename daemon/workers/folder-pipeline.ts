@@ -8,6 +8,7 @@ import { openThreadCountries } from '../../services/usage/io/country-database.ts
 import { originRulesOf } from '../standalone/folder-origin-rules.ts'
 import { accessRates } from './access-rates.ts'
 import { openWorkerOrigins } from './origins.ts'
+import { refuseFunctions } from './refuse-functions.ts'
 import { openWorkerContent } from './worker-content.ts'
 import type { WorkerContext } from './worker-context.ts'
 import { parts } from './worker-parts.ts'
@@ -21,7 +22,7 @@ export async function openFolderPipeline(context: WorkerContext): Promise<Handle
   })
   const { content, variants } = await openWorkerContent(context)
   const { secretsOf } = await openWorkerSecrets(link)
-  const functions = await parts.openWorkerFunctions?.(context)
+  const functions = (await parts.openWorkerFunctions?.(context)) ?? refuseFunctions(content)
   const { pull } = await openWorkerOrigins(context, {
     isOurs: () => false,
     rules: originRulesOf(settings),
