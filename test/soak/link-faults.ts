@@ -41,7 +41,7 @@ export const linkFaults: Steps = {
       const over = new AbortController()
       const crowd = downloadUntil(soak, server, host, over.signal)
       const isNoticed = async () =>
-        readFileSync(server.logFile).includes('the network link is full', loggedBytes) || undefined
+        readFileSync(server.logFile).includes('the network link was full', loggedBytes) || undefined
       return async () => {
         await until(`${server} notices its full link`, noticeMs, isNoticed)
           .catch(({ message }: Error) => Promise.reject(new Violation(rules.link, message)))
