@@ -96,6 +96,15 @@ for (const downMs of [20_000, 100_000])
     assert.deepEqual(fourth.list(), rows)
   })
 
+test('an account outlives an edge that dies just after it has written it', async () => {
+  const { network, edges, kill } = await startNetwork(3)
+  edges[2]!.problems.set('disk', 'the disk is full')
+  while (edges[2]!.list().length === 0) await network.pass(100, 100)
+  await kill(3)
+  for (const edge of edges.slice(0, 2))
+    assert.partialDeepStrictEqual(edge.list(), [{ kind: 'disk', state: 'lost' }])
+})
+
 test('an only edge tells a planned stop from a crash, and does not invent the end of a problem', async () => {
   const { network, edges, pass, kill, start } = await startNetwork(1)
   edges[0]!.problems.set('disk', 'the disk is full')

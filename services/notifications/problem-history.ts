@@ -11,7 +11,7 @@ import type { Problems } from '../health/problems.ts'
 import type { Targets } from '../health/targets.ts'
 import type { BaseHost } from '../host.ts'
 import { type PastProblem, pastProblem } from '../monitoring/api.ts'
-import type { Statements } from '../statement-table.ts'
+import type { SharedStatements } from '../statement-exchange.ts'
 import { missingEdges, otherProblems, outage, type Sighting } from './facts.ts'
 
 const lookMs = 5000
@@ -32,7 +32,7 @@ export type ProblemHistory = Awaited<ReturnType<typeof openProblemHistory>>
 
 export async function openProblemHistory(host: BaseHost) {
   const isNeeded = (_: string, row: PastProblem): boolean => !host.clockHistory.hasAge(row.lastAt, 90 * dayMs)
-  const rows: Statements<PastProblem> = await host.statements.open<PastProblem>({
+  const rows: SharedStatements<PastProblem> = await host.statements.open<PastProblem>({
     name: 'problems',
     schema: pastProblem,
     subjectOf: idOf,
@@ -49,7 +49,9 @@ export async function openProblemHistory(host: BaseHost) {
   let since = new Map<string, number>()
 
   function put(row: PastProblem): void {
-    if (host.isClockRight() && !host.mayBeTestRestore()) unlessFault(() => rows.add(row.kind, row))
+    if (!host.isClockRight() || host.mayBeTestRestore()) return
+    // An edge that has a problem may not live until the others next compare their tables with it.
+    if (unlessFault(() => rows.add(row.kind, row)) === 'new') void rows.spread(row.kind, row)
   }
 
   function begin(sighting: Sighting, beganAt: number): void {

@@ -63,7 +63,10 @@ test('the history and the status show a crash and a planned stop, also after rem
   const after = await outages()
   for (const { what, beganAt, seenBy } of before) {
     const row = after.find(one => one.what === what && one.beganAt === beganAt)
-    assert.ok(row && seenBy.every(address => row.seenBy.includes(address)), `"${what}" is kept`)
+    assert.ok(
+      row && seenBy.every(address => row.seenBy.includes(address)),
+      `"${what}" is kept: ${JSON.stringify({ before, after })}`,
+    )
   }
   assert.doesNotMatch(JSON.stringify(after), /"open"/, 'the outage of a removed edge has an end')
 })
