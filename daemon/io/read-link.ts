@@ -1,10 +1,11 @@
 // What Linux counts about the network link of this machine (proc_net(5)). Other systems report nothing.
 
 import { readFile } from 'node:fs/promises'
+import { networkInterfaces } from 'node:os'
 import type { Transfer } from '../../resolver/selection/link-load.ts'
 
 export interface LinkCounters {
-  /** The interface of the default route. */
+  /** The interface of the default route or, on a machine without one, of the edge's address. */
   readonly name: string
   /** Bytes that all programs have sent over it. */
   readonly bytes: number
@@ -14,9 +15,16 @@ export interface LinkCounters {
 
 const readTable = (name: string): Promise<string> => readFile(`/proc/net/${name}`, 'latin1').catch(() => '')
 
-/** Returns undefined without a default route. */
-export async function readLinkCounters(read = readTable): Promise<LinkCounters | undefined> {
-  const name = /^(\S+)\t0{8}(\t\w+){5}\t0{8}\t/m.exec(await read('route'))?.[1]
+export async function readLinkCounters(
+  address: string,
+  read = readTable,
+  interfaces = networkInterfaces,
+): Promise<LinkCounters | undefined> {
+  const name =
+    /^(\S+)\t0{8}(\t\w+){5}\t0{8}\t/m.exec(await read('route'))?.[1] ??
+    Object.entries(interfaces()).find(([, all]) =>
+      all?.some(one => one.address === address && !one.internal),
+    )?.[0]
   if (name === undefined) return undefined
   const rows = `${await read('dev')}${await read('snmp')}`.split('\n').map(row => row.trim().split(/[\s:]+/))
   const [names = [], counts = []] = rows.filter(([first]) => first === 'Tcp')

@@ -10,16 +10,17 @@ import { type LinkCounters, readLinkCounters, readTransfers } from './read-link.
 import type { Allowance } from './watch-allowance.ts'
 
 export function watchLink(
-  { log, stack }: EdgeContext,
+  { log, stack, settings }: EdgeContext,
   overlay: Pick<Overlay, 'onPing'>,
   problems: Problems,
   allowance?: Allowance,
 ): LinkLoad {
   const link = new LinkLoad()
+  const address = settings['edge.address']
   overlay.onPing((peer, rttMs) => link.notePing(peer, rttMs, realClock.now()))
   let last: (LinkCounters & { readonly at: number }) | undefined
   const sample = async (): Promise<void> => {
-    const [before, counters, at] = [last, await readLinkCounters(), realClock.now()]
+    const [before, counters, at] = [last, await readLinkCounters(address), realClock.now()]
     last = counters && { ...counters, at }
     if (last === undefined || before?.name !== last.name) return
     const bytes = Math.max(0, last.bytes - before.bytes)
