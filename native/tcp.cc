@@ -1,5 +1,5 @@
 // Sends stored files over TCP without copying them through this process (sendfile(2)), reads several at once, and reads
-// a small one from the kernel's cache. Also limits the unsent bytes of a socket, and selects BBR for it.
+// a small one from the kernel's cache. Also limits the unsent bytes and the segments of a socket, and selects BBR.
 //
 // Files are sent on a thread of libuv's pool, because they may have to come from the disk. The work ends when they are
 // sent or the client has not read for `waitMs`; edge/io/file-sender.ts then continues by ordinary means. A file is sent
@@ -369,6 +369,18 @@ napi_value UseBbr(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/** limitSegments(socket, bytes) sets the largest segment in both directions for the connections of a listener. */
+napi_value LimitSegments(napi_env env, napi_callback_info info) {
+  size_t count = 2;
+  napi_value arguments[2];
+  int32_t socket = -1, bytes = 0;
+  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
+  napi_get_value_int32(env, arguments[0], &socket);
+  napi_get_value_int32(env, arguments[1], &bytes);
+  setsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof(bytes));
+  return nullptr;
+}
+
 }  // namespace
 
 NAPI_MODULE_INIT() {
@@ -379,6 +391,7 @@ NAPI_MODULE_INIT() {
                  {"limitUnsent", LimitUnsent},
                  {"unsentBytes", UnsentBytes},
                  {"useBbr", UseBbr},
+                 {"limitSegments", LimitSegments},
                  {"describeListener", DescribeListener},
                  {"sendDescriptor", SendDescriptor}});
 }

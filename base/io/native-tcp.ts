@@ -30,6 +30,8 @@ export interface NativeTcp {
   unsentBytes(socket: number): number
   /** Selects the congestion control BBR for a TCP socket. Returns false if the kernel does not offer it. */
   useBbr(socket: number): boolean
+  /** Sets the largest segment, in both directions, for the connections that a listener accepts from now on. */
+  limitSegments(listener: number, bytes: number): void
   /** Returns a text such as `udp 192.0.2.1 53 shared` for a socket that listens or is not connected. */
   describeListener(descriptor: number): string | undefined
   /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */

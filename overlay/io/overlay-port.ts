@@ -18,7 +18,9 @@ import {
 } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { listenTcp } from '../../base/io/listen.ts'
+import { nativeTcp } from '../../base/io/native-tcp.ts'
 import { pinnedOptions, remotePeerOf } from '../../base/io/pinned/key-certificate.ts'
+import { descriptorOf } from '../../base/io/socket-handle.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
@@ -38,6 +40,8 @@ const handshakeRecord = 22
 const handshakeMs = 10_000
 /** Firewalls forget a connection that is silent for some minutes. */
 const keepAliveMs = 60_000
+/** Fits the 1280 bytes that every tunnel carries. A route that drops larger packets silently would still pass pings. */
+const segmentBytesMax = 1240
 
 const multiaddrOf = (host: string, port: number): Multiaddr => multiaddr(`/ip4/${host}/tcp/${port}`)
 const onlyTcp = (all: Multiaddr[]): Multiaddr[] => all.filter(one => /^\/ip4\/[^/]+\/tcp\//.test(`${one}`))
@@ -59,6 +63,7 @@ export class OverlayPort {
   /** Returns the number of the port. Faults: net/port-taken, config/invalid. */
   async listen({ host, port }: Address): Promise<number> {
     const bound = await listenTcp(this.#server, 'TCP', { address: host, port })
+    nativeTcp()?.limitSegments(descriptorOf(this.#server)!, segmentBytesMax)
     // A failed accept(2) concerns only one connection.
     this.#server.on('error', () => {})
     return bound
