@@ -44,6 +44,12 @@ for (const [name, isFull, situation, peerCount] of [
   ['the full link of one of two other edges', false, { ...crowd, delaysMs: [80, 0], lossShare: 0.03 }],
   ['many slow visitors', false, { transfers: transfersOf(200, 100), lossShare: 0.03 }],
   ['two visitors who lose many packets', false, { transfers: transfersOf(80, 2), lossShare: 0.3 }],
+  [
+    'paused videos on an idle link, and handshakes that scanners never finish',
+    false,
+    { transfers: transfersOf(10, 10), bytesPerS: 2000, lossShare: 0.3 },
+  ],
+  ['a crowd on a link of 1 Mbit/s', true, { ...crowd, bytesPerS: 125_000, lossShare: 0.3 }],
   ['one visitor with many connections', false, { ...crowd, transfers: transfersOf(80, 1) }],
   ['one large download', false, { ...crowd, transfers: largeDownload }],
   [
@@ -86,6 +92,22 @@ test('after a crowd, the load is a share of the rate that arrived, for ten minut
   await run(60, some)
   assert.ok(link.load < 0.01, `${link.load}`)
 })
+
+for (const [name, situation, peerCount] of [
+  ['longer routes to all edges', crowd, 2],
+  ['the queue of the only other edge, with usual losses', { ...crowd, lossShare: 0.015 }, 1],
+] as const)
+  test(`${name}: the link is not full once it carries less, until a queue forms`, async () => {
+    const { link, run } = await idleLink(peerCount)
+    await run(30, situation)
+    for (let i = 0; i < 6; i++) {
+      await run(20, { ...situation, bytesPerS: 400_000 })
+      assert.equal(link.isFull, false)
+    }
+    assert.ok(link.load < 0.5, `${link.load}`)
+    await run(20, { ...situation, delaysMs: [160, 160] })
+    assert.equal(link.isFull, true)
+  })
 
 test('a full link is reported with its rate, for ten minutes', async () => {
   const { run, problem } = await idleLink()

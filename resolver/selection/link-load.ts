@@ -29,6 +29,8 @@ const pingWindowMs = 10_000
 const driftMsPerS = 0.1
 /** Visitors on slow links of their own lose far less. A policer drops packets without delaying any. */
 const policedShare = 0.1
+/** No server has so slow a link. On an idle one, the handshakes of scanners alone can make up most retransmissions. */
+const bytesPerSMin = 32_000
 /** The capacity is forgotten after this time, because the bottleneck may have been a passing fault. */
 const memoryMs = 600_000
 
@@ -63,7 +65,7 @@ export class LinkLoad {
   /** Takes a sample. Listing the transfers is expensive, so an edge with room never does it. */
   async sample(rates: LinkRates, list: () => Promise<readonly Transfer[]>, now: number): Promise<void> {
     const isQueued = this.#isQueued(rates, now)
-    const isPoliced = rates.lossShare >= policedShare
+    const isPoliced = rates.lossShare >= policedShare && rates.bytesPerS >= bytesPerSMin
     const transfers = isQueued || isPoliced || Number.isFinite(this.#capacity) ? await list() : []
     const byAddress = [...Map.groupBy(transfers, ({ address }) => address).values()]
     const [busiest = [], ...others] = byAddress.sort((a, b) => bytesOf(b) - bytesOf(a))
@@ -75,7 +77,13 @@ export class LinkLoad {
     const isLasting = largest?.address === this.#largest?.address && largest?.port === this.#largest?.port
     this.#largest = largest
     const delivered = isOneVisitor && isLasting ? 0 : rates.bytesPerS * (1 - rates.lossShare)
-    this.#capacity = Math.max(1, delivered, this.isFull ? 0 : this.#capacity)
+    this.#capacity = Math.max(1, delivered, this.#crowdedSamples === 2 ? 0 : this.#capacity)
+    // A full link keeps its rate. So pings that are still late take a longer route, or wait at the other end.
+    if (this.isFull && delivered < this.#capacity / 2) {
+      this.#usual.clear()
+      this.#pings = []
+      this.#crowdedSamples = 0
+    }
     this.load = this.isFull ? 1 : this.load + 0.3 * (delivered / this.#capacity - this.load)
     if (this.isFull) this.#fullAt = now
     else if (now - this.#fullAt >= memoryMs) this.#capacity = Number.POSITIVE_INFINITY
