@@ -35,6 +35,8 @@ export class Host {
   boots = 0
   /** How often the disk has returned to a snapshot. */
   rollbacks = 0
+  /** When a crowd last left its link, by `performance.now`. */
+  crowdedAt = Number.NEGATIVE_INFINITY
   readonly #premises: Premises
   readonly #image: string
   #server: Server | undefined

@@ -48,6 +48,7 @@ export const linkFaults: Steps = {
           .finally(() => over.abort())
         widen()
         await crowd
+        server.crowdedAt = performance.now()
       }
     })
   }),

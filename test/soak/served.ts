@@ -11,6 +11,8 @@ const factsAtOnce = 4
 const pauseMs = 250
 /** Problems that outlast their cause, by a few minutes or, for a jump, by an hour. */
 const slowKinds = ['errors', 'delegation', 'repaired', 'jump']
+/** The warning of a full link lasts this long after the crowd. */
+const linkWarningMs = 600_000
 /** Rule 20 checks the partner, whose name server is left out of the parent zone on purpose. */
 const ignoredKinds = [...slowKinds, 'partner']
 
@@ -24,7 +26,9 @@ export async function requireHealth(edges: readonly Host[], excused: readonly st
     for (const edge of edges) {
       const { serving, problems: all = [], chain, isWithheld } = await edge.status()
       if (!isWithheld) throw new Error(`${edge} shows its sites to a stranger`)
-      const problems = all.filter(({ kind }) => !ignoredKinds.includes(kind) && !excused.includes(kind))
+      const wasCrowded = performance.now() < edge.crowdedAt + linkWarningMs
+      const expected = [...ignoredKinds, ...excused, ...(wasCrowded ? ['link'] : [])]
+      const problems = all.filter(({ kind }) => !expected.includes(kind))
       if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
       if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
       if (!chain.healthy) throw new Error(`${edge} does not follow the chain`)
