@@ -1,6 +1,6 @@
 // What Linux counts about the network link of this machine (proc_net(5)). Other systems report nothing.
 
-import { readFile } from 'node:fs/promises'
+import { readFile, readlink } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import type { Transfer } from '../../resolver/selection/link-load.ts'
 
@@ -32,6 +32,12 @@ export async function readLinkCounters(
   const bytes = rows.find(([first]) => first === name)?.[9]
   if (bytes === undefined) return undefined
   return { name, bytes: Number(bytes), segments: count('OutSegs'), retransmitted: count('RetransSegs') }
+}
+
+/** Names this boot and network namespace, within which the counters only grow. Returns undefined if unknown. */
+export function readCounterScope(): Promise<string | undefined> {
+  const parts = [readFile('/proc/sys/kernel/random/boot_id', 'latin1'), readlink('/proc/self/ns/net')]
+  return Promise.all(parts).then(String, () => undefined)
 }
 
 /** The remote address and port, the state ESTABLISHED or FIN_WAIT1, and a send queue of at least 4 KiB. */

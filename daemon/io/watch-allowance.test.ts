@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { parseChecksummed } from '../../base/checksummed-json.ts'
 import { createLog } from '../../base/io/log.ts'
+import { poll } from '../../base/io/poll.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { Problems } from '../../services/health/problems.ts'
 import { openAllowance } from './watch-allowance.ts'
@@ -55,6 +57,47 @@ test('the count survives a restart and a wrong clock', async () => {
   second.allowance.count(1, day(3))
   assert.match(second.problem()!.what, /^50 %/)
 })
+
+/** Samples the counter, and returns the month's sum at an edge that starts from the file as a crash leaves it. */
+async function sumAfterCrash(
+  before: number[],
+  written: number,
+  after: number[],
+  edit = (text: string) => text,
+) {
+  using folder = newFolder()
+  using copy = newFolder()
+  const [file, copied] = [folder, copy].map(({ path }) => join(path, 'allowance.json')) as [string, string]
+  const now = new Date()
+  await using first = await open(folder.path, '0')
+  for (const bytes of before) {
+    first.allowance.sample({ name: 'eth0', bytes }, now)
+    if (bytes > written) continue
+    const isWritten = () => existsSync(file) && readFileSync(file, 'utf8').includes(`"bytes":${bytes},`)
+    assert.ok(await poll({ withinMs: 10_000, pauseMs: 10 }, isWritten))
+  }
+  writeFileSync(copied, edit(JSON.stringify(parseChecksummed(readFileSync(file, 'utf8')))))
+  await using second = await open(copy.path, '0')
+  for (const bytes of after) second.allowance.sample({ name: 'eth0', bytes }, now)
+  return second.allowance.sent(1, +now)?.monthBytes
+}
+
+const onLinux = { skip: process.platform !== 'linux' && 'the counters are those of Linux' }
+
+test('after a crash, the counter of the kernel supplies what was not written', onLinux, async () => {
+  assert.equal(await sumAfterCrash([tb, tb + 1000, tb + 2000], tb, [tb + 5000]), 5000)
+})
+
+test(
+  'a counter of another boot or month adds nothing, and much traffic is on the disk',
+  onLinux,
+  async () => {
+    for (const field of ['"scope":"', '"month":"']) {
+      const edit = (text: string): string => text.replace(field, `${field}other`)
+      assert.equal(await sumAfterCrash([7, 7 + 1e9, 8 + 1e9], 7 + 1e9, [tb, tb + 30], edit), 1e9 + 30)
+    }
+  },
+)
 
 test('without the setting, the days and the month are counted, and nobody is warned', async () => {
   using folder = newFolder()

@@ -1,4 +1,6 @@
 // Counts what this machine sends on each day, and in each month against `edge.monthlyTrafficBytes`, in allowance.json.
+//
+// The file has the kernel's counter beside the sums, so the next process adds what a crash has left unwritten.
 
 import { join } from 'node:path'
 import * as v from 'valibot'
@@ -10,17 +12,36 @@ import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Problems } from '../../services/health/problems.ts'
 import type { UsageResponse } from '../../services/publish/api/publisher.ts'
 import { dayOf, lastDays } from '../../services/usage/api/usage.ts'
+import { type LinkCounters, readCounterScope } from './read-link.ts'
 
 const sums = v.array(v.tuple([v.string(), nonNegative]))
-const fileSchema = v.object({ format: v.literal(1), months: sums, days: v.optional(sums) })
+const reading = v.object({
+  scope: v.optional(v.string()),
+  name: v.string(),
+  bytes: nonNegative,
+  month: v.string(),
+})
+const fileSchema = v.object({
+  format: v.literal(1),
+  months: sums,
+  days: v.optional(sums),
+  last: v.optional(reading),
+})
+
+/** Traffic that causes a write, because a reboot or a new container resets the kernel's counter. */
+const unwrittenBytesMax = 16 * 2 ** 20
 
 export interface Allowance {
   /** Share of the allowance that is used too early; 0 or less if the edge keeps its pace. */
   lead: number
+  /** Counts what the link has sent since the last sample. */
+  sample(counters: Pick<LinkCounters, 'name' | 'bytes'>, date: Date): void
   count(bytes: number, date: Date): void
   /** Returns undefined if the link has never been measured. */
   sent(dayCount: number, now: number): UsageResponse['link']
 }
+
+const monthOf = (date: Date): string => date.toISOString().slice(0, 7)
 
 export async function openAllowance(
   { settings, folder, log, stack }: Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack'>,
@@ -30,10 +51,15 @@ export async function openAllowance(
   const parse = (json: unknown) => (v.is(fileSchema, json) ? [json] : undefined)
   // Earlier months stay, so that a wrong clock loses nothing.
   const text = (): string =>
-    JSON.stringify({ format: 1, months: [...months].slice(-12), days: [...days].slice(-400) })
+    JSON.stringify({ format: 1, months: [...months].slice(-12), days: [...days].slice(-400), last })
   const file = await openStateFile(join(folder, 'allowance.json'), { parse, text }, log)
   const months: Map<string, number> = new Map(file.restored[0]?.months)
   const days: Map<string, number> = new Map(file.restored[0]?.days)
+  const scope = await readCounterScope()
+  const saved = file.restored[0]?.last
+  // What the machine has sent since an earlier month cannot be divided between the months.
+  let last = scope && saved?.scope === scope && saved.month === monthOf(new Date()) ? saved : undefined
+  let unwrittenBytes = 0
   stack.defer(() => file.close())
   const allowance: Allowance = {
     lead: 0,
@@ -42,9 +68,20 @@ export async function openAllowance(
       const monthBytes = months.get(dayOf(now).slice(0, 7)) ?? 0
       return days.size === 0 ? undefined : { bytes, monthBytes, allowanceBytes: bytesMax || undefined }
     },
+    sample({ name, bytes }, date) {
+      const before = last
+      last = { scope, name, bytes, month: monthOf(date) }
+      if (before?.name !== name) return file.write()
+      const added = Math.max(0, bytes - before.bytes)
+      this.count(added, date)
+      unwrittenBytes += added
+      if (unwrittenBytes < unwrittenBytesMax) return
+      unwrittenBytes = 0
+      file.write()
+    },
     count(bytes, date) {
       days.set(dayOf(+date), (days.get(dayOf(+date)) ?? 0) + bytes)
-      const month = date.toISOString().slice(0, 7)
+      const month = monthOf(date)
       const used = (months.get(month) ?? 0) + bytes
       months.set(month, used)
       if (bytesMax === 0) return file.touch()

@@ -22,9 +22,9 @@ export function watchLink(
   const sample = async (): Promise<void> => {
     const [before, counters, at] = [last, await readLinkCounters(address), realClock.now()]
     last = counters && { ...counters, at }
+    if (counters !== undefined) allowance?.sample(counters, new Date())
     if (last === undefined || before?.name !== last.name) return
     const bytes = Math.max(0, last.bytes - before.bytes)
-    allowance?.count(bytes, new Date())
     const retransmitted = last.retransmitted - before.retransmitted
     const rates = {
       bytesPerS: (1000 * bytes) / (at - before.at),

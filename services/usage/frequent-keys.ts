@@ -60,8 +60,9 @@ export class FrequentKeys<Details extends object = object> {
   report(store: (key: string, count: Readonly<KeyCount & Partial<Details>>) => void): void {
     const { requestsMin } = this.#space.rules
     const { namesPerDoubling } = this.#limits()
-    for (const [, count] of this.#unnamed()) {
-      if (count.requests < requestsMin * 2 ** Math.floor(this.#named / namesPerDoubling)) continue
+    const needed = (): number => requestsMin * 2 ** Math.floor(this.#named / namesPerDoubling)
+    for (const [, count] of this.#unnamed(needed())) {
+      if (count.requests < needed()) continue
       count.isNamed = true
       this.#named++
     }
@@ -91,9 +92,9 @@ export class FrequentKeys<Details extends object = object> {
   }
 
   /** The most frequent key is first, but preferred keys precede the others. */
-  #unnamed(): [string, KeyCount][] {
+  #unnamed(requestsMin = 0): [string, KeyCount][] {
     return [...this.#counts]
-      .filter(([, { isNamed }]) => !isNamed)
+      .filter(([, { isNamed, requests }]) => !isNamed && requests >= requestsMin)
       .sort(([, a], [, b]) => Number(b.isPreferred) - Number(a.isPreferred) || b.requests - a.requests)
   }
 }

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { realClock } from '../../../base/io/clock.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { ann, bob, TestNetwork } from '../../testing-host.ts'
 import type { Usage } from '../api/usage.ts'
 import { VisitorSketch } from '../api/visitor-sketch.ts'
-import { openUsageStore, type UsageStoreOptions } from './usage-store.ts'
+import { openUsageStore, queriesFile, trafficDetailsFile, type UsageStoreOptions } from './usage-store.ts'
 
 const dayMs = 86_400_000
 const firstDay = Date.UTC(2026, 0, 1)
@@ -125,6 +126,34 @@ test('what was written survives a SIGKILL', async t => {
   const store = await openUsageStore(optionsIn(folder))
   t.after(() => store.close())
   assert.deepEqual(store.read(store.days()[0]!), [requests('mysite', 7)])
+})
+
+test('paths and queries are written within five seconds, and nothing while the edge is idle', async t => {
+  for (const file of [trafficDetailsFile, queriesFile]) {
+    const after = t.mock.method(realClock, 'after', () => () => {})
+    const folder = await folderOf(t)
+    const store = await openUsageStore({ ...optionsIn(folder), ...file })
+    t.after(() => store.close())
+    const tick = async (): Promise<number> => {
+      const scheduled = new Promise<void>(resolve => {
+        const [pauseMs, run] = after.mock.calls.at(-1)!.arguments as unknown as [number, () => void]
+        assert.ok(pauseMs <= 5000)
+        after.mock.mockImplementationOnce(() => {
+          resolve()
+          return () => {}
+        })
+        run()
+      })
+      await scheduled
+      return (await stat(join(folder, `${file.file}-wal`))).size
+    }
+    const empty = await tick()
+    store.add(requests('shop', 1))
+    const written = await tick()
+    assert.ok(written > empty)
+    assert.equal(await tick(), written)
+    after.mock.restore()
+  }
 })
 
 test('an owner reads only the usage of the own tenure, and payments read all of it', async t => {

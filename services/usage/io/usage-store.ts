@@ -1,8 +1,8 @@
 // Sums of usage by day, site and unit (services/usage/api/usage.ts), and the sketch of each site's visitors, in one
 // database file.
 //
-// Reports are summed in memory and written every ten seconds, so a process that is killed loses up to ten seconds of
-// them, and a report within ten seconds of midnight may count for the next day. The file is bounded: the oldest days
+// Reports are summed in memory and written every five seconds, so a process that is killed loses up to five seconds of
+// them, and a report within five seconds of midnight may count for the next day. The file is bounded: the oldest days
 // are deleted when there are too many, or when it is full.
 
 import { join } from 'node:path'
@@ -29,7 +29,6 @@ export interface UsageStoreOptions {
   readonly file?: string
   readonly bytesMax?: number
   readonly daysMax?: number
-  readonly intervalMs?: number
 }
 
 export interface DayUsage extends Omit<Usage, 'service'> {
@@ -60,13 +59,11 @@ export const trafficDetailsFile = {
   file: 'traffic.sqlite',
   daysMax: detailDaysMax,
   bytesMax: 128 * 1024 * 1024,
-  // Each write has a row for every named path that was requested, and nothing is billed by these.
-  intervalMs: 60_000,
 }
 
 export const queriesFile = { ...trafficDetailsFile, file: 'queries.sqlite', bytesMax: 256 * 1024 * 1024 }
 
-const writeIntervalMs = 10_000
+const writeIntervalMs = 5000
 const daysMaxDefault = 400
 const bytesMaxDefault = 256 * 1024 * 1024
 /** Sites with reports that are not written yet. More exist only while the disk fails. */
@@ -132,7 +129,7 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
   }
   const writeAll = (): void => runToEnd(write())
   const stop = startInterval(
-    options.intervalMs ?? writeIntervalMs,
+    writeIntervalMs,
     () => runInSlices(write()),
     error => log.warn({ err: error }, 'usage cannot be written'),
   )
