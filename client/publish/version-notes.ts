@@ -11,6 +11,7 @@ import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
 import {
   keptVersionsMax,
+  messageLengthMax,
   type NotedVersion,
   type VersionNote,
 } from '../../registry-contract/signed/noted-versions.ts'
@@ -29,6 +30,7 @@ import { readAccess } from './version-access.ts'
 type NoteSession = Delivery & {
   readonly account: Account
   readonly isTeam: boolean
+  readonly rights: Pick<SiteRights, 'nameOf'>
   readonly blocks: { readonly get: GetBlock }
 }
 
@@ -203,7 +205,7 @@ export async function keepVersions(
     earlier.length > 0 &&
     (isDeleted || name.isClearedFirst || newKey === true || (await addsGuard(session, live!, root)))
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
-  const given = source ?? known
+  const given = source ?? (known && withAuthor(session, name.label, known, notes))
   const { branch: _, ...first } = { ...(root === live ? republished(kept, root, given) : given), root }
   // See `deletesEarlier` for the repeated root.
   const versions = [first, ...(isDeleted ? [{ root }] : isDropped ? [] : earlier)].slice(0, keptVersionsMax)
@@ -222,6 +224,28 @@ export async function keepVersions(
       `no edge has dropped the earlier versions: ${sent.refusal?.message ?? 'none answers'}`,
     )
   return { ...sent, droppedEarlier: isDropped && !isIgnored }
+}
+
+/** The history names whoever makes a version live, so the message of a colleague's preview must name its author. */
+function withAuthor(
+  { account, rights }: NoteSession,
+  name: string,
+  version: NotedVersion,
+  notes: readonly VersionNote[],
+): NotedVersion {
+  const { root, message } = version
+  const preview = notes.find(
+    ({ isPreview, versions: [first] }) => isPreview && first!.root === root && first!.message === message,
+  )
+  if (preview === undefined || message === undefined) return version
+  const author = rights.nameOf(signerOfNote(networkIdOf(account.chain.addresses), name, preview)!)
+  if (author === rights.nameOf(account.wallet.address)) return version
+  const credit = ` (preview by ${author})`
+  const room = messageLengthMax - credit.length
+  return {
+    ...version,
+    message: (message.length > room ? `${message.slice(0, room - 1)}…` : message) + credit,
+  }
 }
 
 /** The live files add no publication, so the last one keeps its message. The gate needs the newest commit, though. */

@@ -8,6 +8,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { findEdges } from '../../client/io/find-network.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
+import type { DescribedVersion } from '../../client/publish/version-history.ts'
+import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
@@ -86,6 +88,22 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.match(output, /preview of shop.*: 1 file changed/)
     assert.match(await runAdvice(output), /Promoted the preview of shop: 1 file changed/)
     assert.equal(await page(), 'draft')
+  })
+
+  test('a message keeps its author when a colleague promotes the preview', async () => {
+    const promote = async (text: string, message: string, options = ''): Promise<DescribedVersion> => {
+      const { cid } = JSON.parse(await publish(text, `--preview --json -m ${message}`))
+      await succeed(`promote shop ${cid} ${options}`)
+      return JSON.parse(await succeed('history shop --json'))[0]
+    }
+    const asServer = `--data ${network.edges[0]!.data}`
+    const own = await promote('own', 'Mine')
+    assert.deepEqual([own.byName, own.message], ['ada', 'Mine'])
+    const reviewed = await promote('reviewed', 'Prices', asServer)
+    assert.notEqual(reviewed.byName, 'ada')
+    assert.equal(reviewed.message, 'Prices (preview by ada)')
+    const wordy = await promote('wordy', 'x'.repeat(messageLengthMax), asServer)
+    assert.match(wordy.message!, /^x{182}… \(preview by ada\)$/)
   })
 
   test('at a terminal, a build for the address of a preview is promoted only with consent', async () => {
