@@ -99,6 +99,7 @@ export function createStatus(
         deniedSites: content.denied.sites().size,
         siteFormat,
         enforcesRules: true,
+        takesFreeNames: true,
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),

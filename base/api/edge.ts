@@ -258,6 +258,7 @@ const edgeStatus = v.object({
     siteBlocksMax: about(v.number(), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.number(), 'The number of sites that the deny list refuses.'),
     enforcesRules: about(v.optional(v.boolean()), 'Always true. Release 0.9.0 demands it.'),
+    takesFreeNames: about(v.optional(v.boolean()), 'In a private network, an upload may precede its name.'),
     siteFormat: about(v.optional(v.number()), 'The newest format of site versions that the edge reads.'),
     holds: about(texts, 'The CIDs whose content is stored completely.'),
   }),

@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
+import { publishingRefusal } from '../access/rights.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../edges/status.ts'
 import type { SiteKey } from '../encryption/site-key.ts'
@@ -135,7 +136,13 @@ export async function prepareUpload(
   const { sealed, hasFunctions, hasOrigins } = imported
   const needsTrust = sealed !== undefined || hasFunctions || hasOrigins || request.edges !== undefined
   const trust = needsTrust ? await planTrustOf(session, request, name) : undefined
-  const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
+  const { root } = summary
+  const store = async () =>
+    uploadMissingBlocks(session, imported, await signGrant(session.account.wallet, name, root))
+  let storedEarly: StoredSite | undefined
+  const owned = await session.prepareName({ name, version: imported, sameKey }, isLive, async () => {
+    if (uploadsFirst(session)) storedEarly = await store()
+  })
   if (owned.isNew) await request.onRegistered?.()
   await trust?.store()
   if (isLive) await session.keepProtection(owned, imported)
@@ -149,22 +156,25 @@ export async function prepareUpload(
     await confirmWeakening(request, await describePublicFiles(change, imported.root))
   }
   await request.siteKey?.store?.()
-  const { root } = summary
   const grant = await signGrant(session.account.wallet, name, root)
   const upload = async () => {
     const isPrivate = session.account.chain.addresses.builtIn !== undefined
     const [stored] = await Promise.all([
-      uploadMissingBlocks(session, imported, grant),
+      storedEarly ?? uploadMissingBlocks(session, imported, grant),
       isPrivate
         ? owned.isNew && checkNewNetwork(session.reports, request)
         : checkOpenNetwork(session.reports, request),
     ])
-    const ensureStored = copiesCheck(session, root, async () =>
-      uploadMissingBlocks(session, imported, await signGrant(session.account.wallet, name, root)),
-    )
+    const ensureStored = copiesCheck(session, root, store)
     return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)), ensureStored }
   }
   return { session, owned, imported, upload }
+}
+
+/** A name cannot be released, so it is registered after the upload wherever the edges allow that. */
+function uploadsFirst({ isTeam, rights, reports, account }: Session): boolean {
+  if (!isTeam || !rights.isFree || publishingRefusal(rights, account.wallet.address)) return false
+  return reports.every(({ status }) => status === undefined || status.content.takesFreeNames)
 }
 
 /** A static site needs none of this code, which takes time to load. */

@@ -228,6 +228,7 @@ export class Session implements Delivery, AsyncDisposable {
   async prepareName(
     next: Pick<NextVersion, 'name' | 'version' | 'sameKey'>,
     isLive: boolean,
+    beforeRegistration?: () => Promise<void>,
   ): Promise<OwnedName> {
     const { account, edges, rights } = this
     const { makePublic } = this.#options
@@ -249,6 +250,7 @@ export class Session implements Delivery, AsyncDisposable {
       known: rights,
       action: isLive ? 'publish' : 'publish-previews',
     } as const
+    await beforeRegistration?.()
     const owned = await ownName(
       account,
       next.name,

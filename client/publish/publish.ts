@@ -1,6 +1,7 @@
 // Publishes a folder as a site that every live edge serves. The order makes it safe to stop at any time: hash the
 // files, own the name, upload missing blocks, wait until two edges store all of them, run the smoke test, change the
 // chain, wait until every live edge answers with the new CID. Another run continues where the last one stopped.
+// A private network takes the upload for a free name first.
 
 import { formatCid } from '../../content/dag/cid.ts'
 import { inspectCommit } from '../gate/check-version.ts'

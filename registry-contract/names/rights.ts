@@ -83,6 +83,13 @@ export function refusalOf(
   return scopeRefusal(action, target) ?? sponsorRefusal(roster, made.sponsor, action, target)
 }
 
+/** Whether the key may register a free name of a private network. Every publisher may, whatever their sites. */
+export function mayRegister(roster: Roster, key: string, label: string, now: number): boolean {
+  const member = roster.member(key)
+  if (member?.role === 'publisher' && !member.isRemoved) return true
+  return rosterRefusal(roster, key, 'publish', { owner: nobody, label }, now) === undefined
+}
+
 /** Returns what to do if the member was removed or the key is no longer valid. No role helps then. */
 export function hintForEnded(roster: Roster | undefined, account: string, now: number): string | undefined {
   const member = roster?.member(account)

@@ -79,7 +79,7 @@ export function createGrantCheck(
     const signer = signers.get(authorization!) || undefined
     const signed = { text: grantText(grant), signature: grant.signature, signer }
     const account = (await access.contractSigner(name, signed, client)) ?? signer
-    const isValid = await access.require(account, route.action, name)
+    const isValid = await access.require(account, route.action, name, { isUpload: isUpload(route) })
     // The chain would refuse the transaction of a revoked key. A smoke test reads secrets without one.
     if (isSmokeTest(route)) {
       await access.confirmRights()
@@ -104,6 +104,11 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
   if (holder !== undefined && (holder.network !== network || holder.key !== peer))
     throw new Fault('access/denied', 'the grant is for another network or holder')
 }
+
+const isUpload = ({ path }: UncheckedRequest['route']): boolean =>
+  [publisherApi.missing, publisherApi.blocks, publisherApi.complete, publisherApi.hold].some(
+    route => route.path === path,
+  )
 
 /** Whether a route acts on live data. The grant of an upload, which edges pass on, must not open such a route. */
 const isSmokeTest = ({ path }: UncheckedRequest['route']): boolean =>

@@ -55,6 +55,20 @@ test('a deploy key has the scopes of its record, and all of them without a recor
   assert.equal(mayReadLogs(), false)
 })
 
+test('only a private network takes an upload for a free name, and only from those who may register it', async () => {
+  const team = new Team()
+  for (const account of ['ada', 'bob'])
+    team.apply({ block: 0, kind: 'joined', account, name: account, isEdge: false, invitation: undefined })
+  team.apply({ block: 0, kind: 'changed', by: 'ada', change: { kind: 'founded', administrators: ['ada'] } })
+  const records = { read: async () => '', version: async () => '' }
+  const options = { network: '1:0x', nameOf: () => undefined, team: () => team, date: Date.now, records }
+  const ask = (key: string, isPrivate = true, isUpload = true) =>
+    new SiteAccess({ ...options, isPrivate }).require(key, 'publish', 'new', { isUpload })
+  for (const key of ['ada', 'bob']) assert.ok((await ask(key))())
+  for (const refused of [() => ask('stranger'), () => ask('ada', false), () => ask('ada', true, false)])
+    await assert.rejects(refused, { code: 'name/invalid' })
+})
+
 test('a revocation ends earlier passwords, also in open connections', async () => {
   const { texts, state, access } = createWorld()
   const [first, second] = [await access.watchGeneration('shop', 0), await access.watchGeneration('shop', 1)]

@@ -14,6 +14,7 @@ import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import {
   type Action,
   isPreviewKey,
+  mayRegister,
   type Rights,
   refusalOf,
   stateOf,
@@ -149,13 +150,25 @@ export class SiteAccess {
 
   /**
    * Returns a function that says whether the key still has the right. Faults: access/denied with the cause,
-   * name/invalid, net/unreachable, chain/unreachable.
+   * name/invalid, net/unreachable, chain/unreachable. A private network takes an upload before its name is registered.
    */
-  async require(key: string | undefined, action: Action, label: string): Promise<() => boolean> {
-    const { nameOf, team, date, current } = this.#options
+  async require(
+    key: string | undefined,
+    action: Action,
+    label: string,
+    { isUpload = false } = {},
+  ): Promise<() => boolean> {
+    const { nameOf, team, date, current, isPrivate } = this.#options
     await this.caughtUp()
     const first = nameOf(label)
-    if (first === undefined) throw unknownName(label)
+    if (first === undefined) {
+      const mayUpload = (): boolean => {
+        const roster = isUpload && isPrivate ? team().rosterOf() : undefined
+        return !!roster && !!key && current?.holds() !== false && mayRegister(roster, key, label, date())
+      }
+      if (mayUpload()) return mayUpload
+      throw unknownName(label)
+    }
     const refusalWith = (delegateScopes: readonly Scope[], name = nameOf(label)): string | undefined =>
       name === undefined
         ? `the name ${label} has expired`

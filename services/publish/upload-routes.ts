@@ -82,7 +82,9 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
     const upload = rights.openUpload(account, grant.root)
     replication.uploadBegun(root, steadyNow())
     // Whoever may read a root may read the blocks pinned for it, and a key for previews could name a public root here.
-    const mayPin = await options.access.require(account, 'publish', grant.name).catch(withoutFault)
+    const mayPin = await options.access
+      .require(account, 'publish', grant.name, { isUpload: true })
+      .catch(withoutFault)
     const absent: string[] = []
     for (const text of body.cids) {
       await inSlice()

@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -181,6 +183,28 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     })
     assert.deepEqual(await once(first, 'exit'), [null, 'SIGKILL'])
     assert.deepEqual(await once(start(), 'exit'), [0, null])
+  })
+
+  test('a first publication whose upload fails registers no name', async () => {
+    const edge = network.edges[0]!
+    const folder = join(network.folder, 'unlucky')
+    await mkdir(folder)
+    await writeFile(join(folder, 'index.html'), 'page')
+    await writeFile(join(folder, 'film.mp4'), randomBytes(2 ** 21))
+    const failing = publishFolder({
+      network: await findEdges({ data: edge.data }),
+      folder,
+      name: 'unlucky',
+      onProgress({ title }) {
+        if (title.includes('accepts the upload')) rmSync(join(folder, 'film.mp4'), { force: true })
+      },
+    })
+    await assert.rejects(failing, /film\.mp4/)
+    const sites = (): Promise<string> => succeed(`sites --json --data ${edge.data}`)
+    assert.doesNotMatch(await sites(), /unlucky/)
+    await succeed('publish unlucky unlucky')
+    assert.match(await sites(), /unlucky/)
+    assert.equal(`${(await fetchSite(edge, 'unlucky.cdn.test', '/')).body}`, 'page')
   })
 
   test('a publication that a colleague overtakes leaves the kept versions alone', async t => {
