@@ -3,7 +3,7 @@
 import { edgeApi } from '../../base/api/edge.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { retry } from '../../base/io/poll.ts'
+import { poll, retry } from '../../base/io/poll.ts'
 import type { EdgeMonitor } from '../io/edge-monitor.ts'
 
 const rules = { withinMs: 60_000, pauseMs: 50, pauseMsMax: 1000 }
@@ -48,4 +48,14 @@ export function registrationWaiter(
       }
       return ask()
     }, isWorthWaiting)
+}
+
+/** Gives the edges time to read the registration. One that fails or stays behind is left to the later steps. */
+export async function awaitRegistration(monitor: EdgeMonitor, name: string): Promise<void> {
+  const call = { query: { site: name }, timeoutMs: askMs }
+  const waiting = monitor.live().map(edge => {
+    const knowsName = async () => (await callEdge(edge, edgeApi.probe, call)).state !== 'unknown'
+    return poll({ ...rules, withinMs: graceMs }, knowsName).catch(withoutFault)
+  })
+  await Promise.all(waiting)
 }

@@ -21,6 +21,7 @@ import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
 import { confirmWeakening, describePublicFiles } from '../rules/keep-protection.ts'
 import { readProtectedPaths } from '../rules/public-files.ts'
+import { awaitRegistration } from './await-registration.ts'
 import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
@@ -144,6 +145,8 @@ export async function prepareUpload(
     if (uploadsFirst(session)) storedEarly = await store()
   })
   if (owned.isNew) await request.onRegistered?.()
+  // Migrations do not wait for the name.
+  if (storedEarly !== undefined && hasFunctions) await awaitRegistration(session.monitor, name)
   await trust?.store()
   if (isLive) await session.keepProtection(owned, imported)
   if (request.imported !== undefined) {
