@@ -2,11 +2,12 @@
 
 import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { findEdges, findNetwork } from '../io/find-network.ts'
+import { findNetwork } from '../io/find-network.ts'
+import { withKnownEdges } from '../io/known-edges.ts'
 import { type EdgeOptions, edgeSettings } from '../server/edge-settings.ts'
 import { withUsualPaths } from '../server/usual-paths.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { openNetworkChain, type WalletChoice } from '../wallet/network-chain.ts'
+import { openChainAt, openNetworkChain, type WalletChoice } from '../wallet/network-chain.ts'
 import type { NetworkCheckOptions } from './check-network.ts'
 import { chainOrFault, usualRoots } from './diagnose.ts'
 import type { Viewpoint } from './zone-path.ts'
@@ -21,21 +22,20 @@ export async function openForChecks(
   options: Options,
   stack: AsyncDisposableStack,
 ): Promise<NetworkCheckOptions> {
-  const { suffix } = await findNetwork(options)
+  const found = await findNetwork(options)
   const server = await edgeSettings(withUsualPaths({ preset: 'internet', set: [], ...options })).catch(
     withoutFault,
   )
   const viewpoint =
-    server?.settings['edge.suffix'] === suffix
+    server?.settings['edge.suffix'] === found.suffix
       ? viewpointOf(server.settings, options.roots)
       : { roots: options.roots?.split(',') ?? usualRoots }
-  const reached = { ...options, patience }
   // A profile may have no endpoint, and its edges can be checked all the same.
-  const chain = tryChain(reached, stack).catch(error => {
+  const chain = chainOrFault(openChainAt(found, { ...options, patience }), stack).catch(error => {
     if (isFault(error, 'input/invalid')) return error
     throw error
   })
-  const [network] = await Promise.all([findEdges(reached), chain])
+  const [network] = await Promise.all([withKnownEdges(found, patience), chain])
   return { network, chain: await chain, viewpoint }
 }
 
