@@ -1,10 +1,11 @@
 // Reads the records of all domains of an account or its team, as read-records.ts reads those of one.
 
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { withEdgeList } from '../edges/registry-from-edges.ts'
 import { type SignedRequest, signerAddress } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { DomainSession } from './domain-session.ts'
-import { type DomainError, domainErrorOf, mapDomains, ownDomains, sessionOn } from './own-domains.ts'
+import { type DomainError, domainErrorOf, mapDomains, ownDomainsIn, sessionOn } from './own-domains.ts'
 import { type RecordList, recordListOf, type ZoneExport, zoneExportOf } from './read-records.ts'
 
 export interface UnreadDomain {
@@ -47,8 +48,9 @@ export async function exportAllRecords(request: SignedRequest): Promise<AllExpor
 
 async function readEach<Result>(request: SignedRequest, read: (session: DomainSession) => Promise<Result>) {
   await using opened = await openChainOf(request, request.network.edges)
-  const chain = await withEdgeList(opened)
-  const own = await ownDomains(chain, (await signerAddress(request, chain)).toLowerCase())
+  const [listed, team] = await Promise.all([withEdgeList(opened), readTeam(opened.rpc, opened.addresses)])
+  const chain = { ...listed, team: team?.isPartial ? undefined : team }
+  const own = await ownDomainsIn(chain, team, (await signerAddress(request, chain)).toLowerCase())
   const visible = own.filter(({ maySee }) => maySee)
   const outcomes = await mapDomains(visible, 'read the zones', request, async claimed => {
     try {

@@ -16,7 +16,7 @@ import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { labelOf } from '../edges/account-lists.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-type Chain = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
+type Chain = Pick<OpenChain, 'rpc' | 'addresses' | 'edges' | 'team'>
 
 /** `admitted` is the list of the domain's log. Faults of the chain. */
 export async function nameServersToEnter(
@@ -50,10 +50,10 @@ export async function addedParentOf({ rpc, addresses }: Chain, domain: string): 
 
 /** Says whether the team of a private network has added a domain, and whether it needs no token. */
 export async function standingOf(
-  { rpc, addresses }: Chain,
+  { rpc, addresses, team: known }: Chain,
   { name, owner }: Pick<ClaimEntry, 'name' | 'owner'>,
 ): Promise<{ isAdded: boolean; isTrusted: boolean }> {
-  const team = addresses.builtIn && (await readTeam(rpc, addresses, [], name))
+  const team = known ?? (addresses.builtIn && (await readTeam(rpc, addresses, [], name)))
   const claim = team && claimsTo(team.claims(), name).find(one => one.owner === owner)
   if (!team || !claim) return { isAdded: false, isTrusted: false }
   return { isAdded: claim.isAdded === true, isTrusted: needsNoToken(team, claim) }

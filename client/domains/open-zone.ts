@@ -16,7 +16,7 @@ import type { IsOwner } from '../../resolver/changes/change-log.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { RemoteZone, type ZoneOptions } from './remote-zone.ts'
 
-type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
+type Chain = Pick<OpenChain, 'rpc' | 'addresses' | 'team'>
 type Claim = ClaimedDomain['claim']
 
 /** Returns the team of an owner, or an empty one. `domain` is that of `readTeam`. Faults of the chain. */
@@ -32,12 +32,16 @@ export function openZone(
   options: ZoneOptions = {},
 ): Promise<RemoteZone> {
   const id = { network: networkIdOf(chain.addresses), domain: claim.name, owner: claim.owner }
-  return RemoteZone.open(id, edges, { ...options, readOwners: () => readOwners(chain, claim) })
+  const isOwner = chain.team && ownersIn(chain.team, claim)
+  return RemoteZone.open(id, edges, { ...options, isOwner, readOwners: () => readOwners(chain, claim) })
 }
 
 /** Faults of the chain. */
 export async function readOwners(chain: Chain, claim: Pick<Claim, 'name' | 'owner'>): Promise<IsOwner> {
-  const team = await teamOf(chain, claim.owner, claim.name)
+  return ownersIn(await teamOf(chain, claim.owner, claim.name), claim)
+}
+
+function ownersIn(team: Team, claim: Pick<Claim, 'name' | 'owner'>): IsOwner {
   const held = team.claims().find(({ name, owner }) => name === claim.name && owner === claim.owner)
   return account => hasEverHeld(team, account, held ?? claim)
 }

@@ -54,6 +54,8 @@ export interface ZoneOptions {
   readonly claimMs?: number
   /** With 1, any edge that answers is enough for a change. */
   readonly copies?: number | undefined
+  /** The owners that the caller knows already. */
+  readonly isOwner?: IsOwner | undefined
   /** Called when a change has an unknown signer. If omitted, only the claimant counts. */
   readonly readOwners?: () => Promise<IsOwner>
   /** Limits `log` to what one change needs. */
@@ -112,6 +114,7 @@ export class RemoteZone {
   private constructor(id: LogId, edges: readonly EdgeEndpoint[], options: ZoneOptions) {
     this.#options = options
     this.#part = options.part
+    this.#isOwner = options.isOwner
     this.#log = new ChangeLog(id)
     this.useEdges(edges)
   }

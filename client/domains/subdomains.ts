@@ -17,8 +17,9 @@ export async function claimsBeside(
   { chain, owner }: Pick<DomainSession, 'chain' | 'owner'>,
   domain?: string,
 ): Promise<readonly ClaimEntry[]> {
-  const { rpc, addresses } = await chain()
-  return (await readTeam(rpc, addresses, [], domain))?.claims() ?? (await claimsBy(await chain(), owner))
+  const { rpc, addresses, team: known } = await chain()
+  const team = known ?? (await readTeam(rpc, addresses, [], domain))
+  return team?.claims() ?? (await claimsBy(await chain(), owner))
 }
 
 /** Returns only those that the team of a private network has added, which edges always answer for. Faults: chain/*. */

@@ -19,6 +19,7 @@ import { inxtOf } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { withTeams } from '../../registry-contract/io/wallet/team-transactions.ts'
 import { createWallet, type Wallet, type WalletOptions } from '../../registry-contract/io/wallet/wallet.ts'
 import { readWalletKey, sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import { isConfirmedChain } from '../io/first-reads.ts'
 
@@ -51,6 +52,8 @@ export interface OpenChain extends AsyncDisposable {
   readonly addresses: Addresses
   readonly edges: readonly EdgeEndpoint[]
   readonly onWarning?: ChainOptions['onWarning']
+  /** The whole team of a private network, set by an operation that reads many domains and changes nothing. */
+  readonly team?: Team | undefined
   readonly walletFile: string
   /** Reads contracts without an account. */
   readonly reader: Reader

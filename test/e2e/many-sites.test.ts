@@ -55,10 +55,11 @@ test('a change of a record costs the same after many domains and a site were add
   assert.ok(bytes < Math.min(40_000, before.bytes + 1500), `${bytes} bytes, and ${before.bytes} before`)
 })
 
-test('an export downloads each zone once', async () => {
-  const { bytes } = await measure('domain dns export --out saved')
+test('an export downloads each zone once, and the team once for all', async () => {
+  const { bytes, paths } = await measure('domain dns export --out saved')
   assert.equal((await readdir(join(network.folder, 'saved'))).length, zoneCount + 1)
   assert.ok(bytes < zoneCount * 7000, `${bytes} bytes`)
+  assert.ok(paths.length <= 2 * zoneCount + 15, `${paths.length} requests to two edges`)
 })
 
 test('the history lists the changes of many domains without reading their zones', async () => {
@@ -78,7 +79,7 @@ test('status visits a site at every edge with few requests', async () => {
   const { paths, stdout } = await measure(`status --roots ${network.rootAddress}`)
   assert.match(stdout, /Visitors are served/)
   assert.equal(paths.filter(path => path === '/').length, 4, 'HTTP and HTTPS at two edges')
-  assert.ok(paths.length <= 30, `${paths}`)
+  assert.ok(paths.length <= 22, `${paths}`)
 })
 
 test('the files of a folder are stored in a bucket at the same time', async () => {
