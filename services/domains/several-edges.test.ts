@@ -13,9 +13,10 @@ import type { Field } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { secretPurpose } from '../../resolver/changes/change.ts'
-import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
+import { type Author, dnskeyText, keyAuthor } from '../../resolver/changes/change-key.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { adding } from '../../resolver/changes/testing-changes.ts'
+import { signingKey } from '../../resolver/dnssec/dnskey.ts'
 import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
@@ -435,6 +436,22 @@ test('a secret goes to the edges with the admitted keys, whoever has their forme
   })
   await passUntil('the edge at the listed address has the secret', () => hasSecret(tenant))
   assert.deepEqual(await lists(), { lists: [{ ...list, gone: [], hasAddresses: true, isOutdated: false }] })
+})
+
+test('the key of a signed zone is parsed once, however often the zones are updated', async t => {
+  const { start } = await createNetwork(t)
+  const edge = await start(1)
+  const secret = Buffer.alloc(32, 7)
+  const id = dnskeyText(signingKey(parseName('example.com'), false, 13, secret))
+  await edge.add('mail A 192.0.2.25', draft => {
+    const { self: peer, seal } = edge.host.peers
+    const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
+    const secrets = [{ id, boxes: [{ peer, box }] }]
+    draft.extras.signing = { ttlS: 60, keys: [id], otherKeys: [], signatures: [], secrets }
+  })
+  const keys = new Set([edge.zones.secrets.zoneKeys(edge.log())![0]])
+  await edge.add('new A 192.0.2.11')
+  assert.equal(keys.add(edge.zones.secrets.zoneKeys(edge.log())![0]).size, 1)
 })
 
 test('an edge that is no longer admitted hands a secret to its successor, and stops using it', async t => {

@@ -84,7 +84,7 @@ export class ZoneSecrets {
   zoneKeys(log: ChangeLog): (SigningKey & KeyPair)[] | undefined {
     const keys = (log.settings.signing?.secrets ?? []).map(wanted => {
       const secret = this.#get(log, wanted)
-      const key = secret && keyOfSecret(wanted.id, log.apex, secret)
+      const key = secret && keyOf(log, wanted.id, secret)
       // Whoever may change the domain could list the team's key-signing key here.
       return key && !isEntryPoint(key) ? key : undefined
     })
@@ -205,6 +205,12 @@ function secretsOf(log: ChangeLog): Secret[] {
 }
 
 /** The id of a secret is its public key, so no edge can pass on a wrong one. */
-function isSecretOf({ apex }: ChangeLog, id: string, secret: Uint8Array): boolean {
-  return keyAuthor(secret).by === id || keyOfSecret(id, apex, secret) !== undefined
+function isSecretOf(log: ChangeLog, id: string, secret: Uint8Array): boolean {
+  return keyOf(log, id, secret) !== undefined || keyAuthor(secret).by === id
 }
+
+/** Parsed keys by their secret. Each update of the zones needs those of all signed domains. */
+const parsedKeys = new WeakMap<Uint8Array, ReturnType<typeof keyOfSecret>>()
+
+const keyOf = ({ apex }: ChangeLog, id: string, secret: Uint8Array) =>
+  parsedKeys.getOrInsertComputed(secret, () => keyOfSecret(id, apex, secret))
