@@ -8,7 +8,8 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { formatCid } from '../dag/cid.ts'
+import { blockOf } from '../dag/block.ts'
+import { formatCid, rawCodec } from '../dag/cid.ts'
 import { buildFixture, type Fixture, noise } from '../dag/testing-dags.ts'
 import { openDiskStore } from '../io/disk-store.ts'
 import { createPinnedRootsFile } from '../io/pinned-roots-file.ts'
@@ -282,4 +283,26 @@ describe('after a restart', () => {
     assert.deepEqual(await createPinnedRootsFile(path).read(), [])
     assert.ok(!(await readdir(home)).some(name => name.endsWith('.half')))
   })
+})
+
+test('a start pins the roots of one block without a task for each, and still misses an absent one', async () => {
+  const [absent, ...stored] = Array.from({ length: 50 }, (_, i) => blockOf(rawCodec, noise(i, 100)))
+  const store = createMemoryStore({ bytesMax: 100_000 })
+  for (const block of stored) await store.put(block)
+  let tasks = 0
+  const keep = createPinnedSites({
+    blocks: { getOfSite: () => assert.fail('a start fetches nothing') },
+    store,
+    rootsFile: memoryWanted([absent!, ...stored].map(({ cid }) => formatCid(cid))),
+    windowBlocks: 4,
+    pause: async () => void tasks++,
+    ...limits,
+  })
+  await keep.restore()
+  assert.equal(tasks, 1)
+  assert.deepEqual(
+    [absent!, ...stored].map(({ cid }) => keep.bytesOf(formatCid(cid))),
+    [undefined, ...stored.map(() => 100)],
+  )
+  assert.equal(store.usage().pinnedBytes, store.usage().bytes)
 })

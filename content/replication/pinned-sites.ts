@@ -169,7 +169,7 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
     async restore(signal) {
       for (const text of await options.rootsFile.read()) pinned.set(text, parseCid(text))
       for (const [key, root] of pinned) {
-        const size = await pinStored({ ...options, storedLinks }, root, signal)
+        const size = pinLeaf(options, root) ?? (await pinStored({ ...options, storedLinks }, root, signal))
         if (size === 'damaged') damaged.add(key)
         else if (size !== undefined) complete.set(key, size)
       }
@@ -181,6 +181,13 @@ type FetchOptions = PinnedSitesOptions & {
   readonly storedLinks: StoredLinks
   /** If set, the walk continues after a missing block. */
   readonly onMissing?: () => void
+}
+
+/** Pins a root that is one stored block, as most objects are. A walk would cost many times as much. */
+function pinLeaf({ store, skips }: PinnedSitesOptions, root: CID): PinnedSize | undefined {
+  if (root.code !== rawCodec || skips !== undefined) return undefined
+  const { bytes, addedBytes, absent } = store.pinStored(root, [formatCid(root)])
+  return absent.length === 0 ? { blocks: 1, bytes, addedBytes } : undefined
 }
 
 /** Pins the blocks of a stored root. Returns undefined and pins nothing if the root is absent, or a block malformed. */
