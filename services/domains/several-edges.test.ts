@@ -447,6 +447,7 @@ test('the key of a signed zone is parsed once, however often the zones are updat
     const { self: peer, seal } = edge.host.peers
     const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
     const secrets = [{ id, boxes: [{ peer, box }] }]
+    draft.extras.edges = ['192.0.2.1']
     draft.extras.signing = { ttlS: 60, keys: [id], otherKeys: [], signatures: [], secrets }
   })
   const keys = new Set([edge.zones.secrets.zoneKeys(edge.log())![0]])
