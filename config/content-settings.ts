@@ -27,7 +27,7 @@ export const contentSettings = {
     max: 64 * gib,
     description:
       'Bytes per second at which stored blocks are checked against their hashes; 0 turns the check off.',
-    advice: 'The default checks 10 GiB in three hours.',
+    advice: 'The default checks 10 GiB in three hours. A block counts as at least 32 KiB.',
   },
   'content.replicas': {
     default: 3,

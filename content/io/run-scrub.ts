@@ -19,6 +19,8 @@ export type ScrubbingOptions = {
 const passMsMin = 3_600_000
 /** Blocks between two saves of the position, which is also saved on exit. A crash repeats their check. */
 const blocksPerWrite = 256
+/** Smaller blocks count as this size, because opening a file costs as much as reading and hashing that many bytes. */
+const countedBytesMin = 32 * 1024
 
 /** Resolves to a stop function once the scrub has started. */
 export async function startScrubbing(options: ScrubbingOptions): Promise<() => Promise<void>> {
@@ -35,7 +37,7 @@ export async function startScrubbing(options: ScrubbingOptions): Promise<() => P
   const check = async (key: string): Promise<void> => {
     const sizeBytes = await store.check(parseCid(key))
     meter.count('store.scrubbed')
-    scrub.checked(sizeBytes ?? 0, clock.now())
+    scrub.checked(Math.max(sizeBytes ?? 0, countedBytesMin), clock.now())
     if (++count % blocksPerWrite === 0) await writePosition()
   }
   const step = (): void => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
@@ -40,6 +40,27 @@ describe('scrub', () => {
     assert.equal(scrub.next(1000), undefined)
     assert.equal(scrub.nextAt(), 2000)
   })
+})
+
+test('a small block counts as 32 KiB', async () => {
+  await using home = await mkdtempDisposable(join(tmpdir(), 'inxt-scrub-'))
+  const pause = Promise.withResolvers<number>()
+  const end = await startScrubbing({
+    store: { keys: () => [formatCid(blockOf(rawCodec, new Uint8Array(1)).cid)], check: async () => 1 },
+    clock: {
+      ...realClock,
+      now: () => 0,
+      after(delayMs) {
+        pause.resolve(delayMs)
+        return () => {}
+      },
+    },
+    meter: createMeter(),
+    bytesPerS: 1024,
+    positionFile: join(home.path, 'scrubbed'),
+  })
+  assert.equal(await pause.promise, 32_000)
+  await end()
 })
 
 test('scrubbing finds a damaged block that no visitor requested, and stores its position', async () => {
