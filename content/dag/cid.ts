@@ -6,6 +6,7 @@
 // bytes, which contains its content. Version 0 is accepted and version 1 in base32 is written, so each block has one
 // spelling and one place in every map. (multiformats/cid specification; EIP-1577 for the contenthash.)
 
+import { hash } from 'node:crypto'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
 import { equalBytes } from '../../base/bytes.ts'
@@ -101,7 +102,7 @@ function parseCanonical(text: string): CID | undefined {
 export const isCanonicalCid = (text: string): boolean => decodeCanonical(text) !== undefined
 
 const decoded = new Uint8Array(canonicalBytes)
-const decodedDigest = decoded.subarray(4)
+const decodedDigest = Buffer.from(decoded.buffer, 4)
 
 /** Writes the binary CID to `decoded`. */
 function decodeCanonical(text: string): Codec | undefined {
@@ -131,13 +132,16 @@ export function formatCid(cid: CID): string {
   return text
 }
 
+const encoded = Buffer.alloc(textMax, 'b')
+
 /**
  * Encodes into one buffer. The library concatenates single characters, which takes 1.6 kB of memory for 60 bytes of
  * text.
  */
 function encodeBase32(bytes: Uint8Array): string {
-  const text = Buffer.allocUnsafe(1 + Math.ceil((bytes.length * 8) / 5))
-  let length = text.write('b')
+  const lengthMax = 1 + Math.ceil((bytes.length * 8) / 5)
+  const text = lengthMax <= encoded.length ? encoded : Buffer.alloc(lengthMax, 'b')
+  let length = 1
   let bits = 0
   let rest = 0
   for (const byte of bytes) {
@@ -145,7 +149,7 @@ function encodeBase32(bytes: Uint8Array): string {
     for (bits += 8; bits >= 5; bits -= 5) text[length++] = base32[(rest >>> (bits - 5)) & 31]!
   }
   if (bits > 0) text[length] = base32[(rest << (5 - bits)) & 31]!
-  return text.toString('latin1')
+  return text.toString('latin1', 0, lengthMax)
 }
 
 /** The SHA-256 CID of `bytes`. */
@@ -176,7 +180,8 @@ export function verifies(cid: CID, bytes: Uint8Array): boolean {
 /** `verifies` for a CID string, without the cost of creating a CID object. Throws as `parseCid`. */
 export function verifiesText(text: string, bytes: Uint8Array): boolean {
   if (decodeCanonical(text) === undefined) return verifies(parseCid(text), bytes)
-  return equalBytes(decodedDigest, sha256(bytes))
+  // Allocating a buffer for the digest would take longer than hashing a small block.
+  return hash('sha256', bytes, 'hex') === decodedDigest.toString('hex')
 }
 
 /** The content of an identity CID; undefined for all others. */
