@@ -11,7 +11,7 @@ import { collect } from '../semantics/body.ts'
 import { fieldValue } from '../semantics/message.ts'
 import { anyRequests, sent } from '../transcripts/testing-requests.ts'
 import { createTestIngress, type RequestParts, request } from '../transcripts/testing-sites.ts'
-import { SiteVersions } from './site-versions.ts'
+import { keptAtOnceMax, SiteVersions } from './site-versions.ts'
 
 /** The content of a file is its CID, which is its root and its path. */
 function createSite(rules: Record<string, string> = {}) {
@@ -62,6 +62,17 @@ test('a path is resolved once for each version, whatever its query', async () =>
   Object.assign(site, { root: 'one', sequence: 3 })
   const again = await get('/a.css')
   assert.deepEqual([again.text, again.field('x-inxt-site')], ['one:a.css', 'welcome;sequence=3'])
+})
+
+test('among many files, one is kept at its second request, and replaced at once by a new version', async () => {
+  const { site, get } = createSite()
+  for (let i = 0; i < keptAtOnceMax; i++) await get(`/${i}.css`)
+  const lookUps = async (path: string) => (await get(path)).resolved.filter(one => `/${one}` === path).length
+  assert.deepEqual([await lookUps('/a.css'), await lookUps('/a.css'), await lookUps('/a.css')], [1, 1, 0])
+  site.root = 'two'
+  // The first request of a version also reads its rules.
+  await get('/1.css')
+  assert.deepEqual([await lookUps('/0.css'), await lookUps('/0.css')], [1, 0])
 })
 
 test('one look-up rules out all paths below a folder that the site lacks', async () => {

@@ -4,6 +4,7 @@
 // again while somebody invents new ones.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { seededHash } from '../../base/seeded-hash.ts'
 import { createSieve, type Sieve } from '../../base/sieve-cache.ts'
 import type { Content, Resolved, Site } from '../dependencies.ts'
 import { detachedString } from '../semantics/detached-string.ts'
@@ -15,12 +16,18 @@ export const filesBytesDefault = 24 * 1024 * 1024
 const pathsBytesMax = 4 * 1024 * 1024
 /** Longer paths are resolved for each request. */
 const keyCharactersMax = 512
+/** Further files are kept at their second request, because a crawler's would only burden the garbage collector. */
+export const keptAtOnceMax = 4096
+/** First requests that are remembered. Their table has eight times as many places, so that few share one. */
+const marksMax = 65_536
 
 export class SiteVersions {
   readonly #content: Pick<Content, 'resolve' | 'resolveNow'>
   readonly #files: Sieve<SiteFile>
   readonly #paths = createSieve<Resolved>({ bytesMax: pathsBytesMax, bytesOf: () => 200 })
   #clearings = 0
+  #marks: Uint8Array | undefined
+  #markCount = 0
 
   constructor(content: Pick<Content, 'resolve' | 'resolveNow'>, filesBytesMax = filesBytesDefault) {
     this.#content = content
@@ -41,8 +48,18 @@ export class SiteVersions {
   /** Replaces the file of an earlier version. A file that was found before the last `clear` is not kept. */
   keep(file: SiteFile, address: string, version: string): void {
     const key = `${file.site.label} ${address}`
-    if (key.length <= keyCharactersMax && version === this.versionOf(file.site))
+    if (key.length <= keyCharactersMax && version === this.versionOf(file.site) && this.#admits(key))
       this.#files.set(detachedString(key), file)
+  }
+
+  #admits(key: string): boolean {
+    if (this.#files.usage().entries < keptAtOnceMax || this.#files.has(key)) return true
+    const marks = (this.#marks ??= new Uint8Array(8 * marksMax))
+    const place = (seededHash(key, 0) >>> 0) % marks.length
+    if (marks[place] === 1) return true
+    if (++this.#markCount % marksMax === 0) marks.fill(0)
+    marks[place] = 1
+    return false
   }
 
   /** Returns what `Content.resolve` returns, synchronously if this machine has the blocks. */
