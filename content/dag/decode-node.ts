@@ -15,7 +15,6 @@ import { dagPbCodec, formatCid, rawCodec, supportedCid } from './cid.ts'
 import { encodeDagPb } from './encode-node.ts'
 import { labelLength, murmurCode } from './sharded-directory.ts'
 import { decodeUnixfs, encodeUnixfs, type Unixfs } from './unixfs.ts'
-import { usualLink, usualLinks } from './usual-links.ts'
 
 export type Link = {
   readonly name: string
@@ -115,8 +114,7 @@ const keyOf = (folder: Folder, { name }: Link): string =>
 
 /** Keeps the place of each link in the block. The field of one link is a valid node by itself. */
 function indexed(folder: Folder, bytes: Uint8Array): Folder {
-  const linkAt = (start: number) =>
-    usualLink(bytes, start) ?? decodeDagPb(bytes.subarray(start, fieldEnd(bytes, start))).links[0]
+  const linkAt = (start: number) => decodeDagPb(bytes.subarray(start, fieldEnd(bytes, start))).links[0]
   const starts = new Map<string, number>()
   // The data of a node may precede its links.
   let start = linkAt(0) === undefined ? fieldEnd(bytes, 0) : 0
@@ -171,11 +169,7 @@ function utf8Rank(unit: number): number {
 
 function decodeDagPb(bytes: Uint8Array): { links: Link[]; data: Uint8Array | undefined } {
   try {
-    const usual = usualLinks(bytes)
-    const rest = dagPb.decode(bytes.subarray(usual.end))
-    if (rest.Links.length === 0) return { links: usual.links, data: rest.Data }
-    // Only the whole node shows whether its data lies between links.
-    const node = usual.end === 0 ? rest : dagPb.decode(bytes)
+    const node = dagPb.decode(bytes)
     const links = node.Links.map(({ Hash, Name, Tsize }) => ({
       name: Name ?? '',
       cid: supportedCid(Hash),
