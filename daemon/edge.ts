@@ -169,7 +169,7 @@ async function startParts(
   await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify, history })
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)
-  chain.builtIn?.watch(problems)
+  chain.builtIn?.watch(problems, () => network.members())
   convertPrivateNetwork(context, chain)
   closeInvitationsOfDevices(context, chain)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])

@@ -80,6 +80,10 @@ describe('three copies of the built-in chain', () => {
     )
     await refused(a, /Nothing was changed: the sequencer 192.0.2.1 restarted/)
     await refused(b, /Nothing was changed: the sequencer 192.0.2.1 does not answer/)
+    assert.equal(
+      b.replica.obstacle(() => true)?.what,
+      '192.0.2.2 and 192.0.2.1 both run, but 192.0.2.2 does not reach 192.0.2.1',
+    )
     assert.equal(a.copy.tip.number, number + 1)
     isolate()
     await level()

@@ -121,11 +121,12 @@ export class Replica {
     await this.#copy.settled()
   }
 
-  /** Returns why no change can be made through this edge now, or undefined. */
-  obstacle(): Obstacle | undefined {
+  /** Returns why no change can be made through this edge now. `runs` tells of edges that gossip finds alive. */
+  obstacle(runs?: (peerKey: string) => boolean): Obstacle | undefined {
     const { isSequencer, term } = this.#copy
     return (
-      this.#ownObstacle() ?? (isSequencer ? this.#diskObstacle() : this.#exchange.obstacleAt(term.sequencer))
+      this.#ownObstacle(runs) ??
+      (isSequencer ? this.#diskObstacle() : this.#exchange.obstacleAt(term.sequencer))
     )
   }
 
@@ -274,7 +275,7 @@ export class Replica {
     return repair({ ...this.#options, exchange: this.#exchange }, plan)
   }
 
-  #ownObstacle(): Obstacle | undefined {
+  #ownObstacle(runs?: (peerKey: string) => boolean): Obstacle | undefined {
     const [copy, exchange] = [this.#copy, this.#exchange]
     const [sequencer, own] = [copy.addressOf(copy.promise.sequencer), this.#options.place.address]
     if (this.#winners().length > 0) return this.split()
@@ -289,7 +290,7 @@ export class Replica {
     if (!copy.isSequencer) {
       const peer = this.#peerOf(copy.term.sequencer)
       if (exchange.isInContact(copy.term.sequencer)) return undefined
-      if (peer !== undefined && exchange.isOneWay(peer.peerKey))
+      if (peer !== undefined && (exchange.isOneWay(peer.peerKey) || runs?.(peer.peerKey)))
         return blockedPath(own, exchange.locate(peer))
       return { what: `the sequencer ${sequencer} does not answer`, hint: this.#failoverHint() }
     }

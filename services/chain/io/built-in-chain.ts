@@ -54,6 +54,7 @@ import type { Call } from '../../../registry-contract/io/wallet/contract-reader.
 import type { Caller } from '../../access/key-check.ts'
 import type { StorageContext } from '../../edge-context.ts'
 import type { Problems } from '../../health/problems.ts'
+import type { LiveEdge } from '../../live-edges.ts'
 import { answerRead, type ReadParts } from '../client-reads.ts'
 import { keepHeadAnswers } from '../head-answers.ts'
 import { operatorKey } from '../operator-key.ts'
@@ -318,16 +319,17 @@ export class BuiltIn implements Rpc {
   }
 
   /** Reports a split at once, and an obstacle to changes after some seconds, because each start has a short one. */
-  watch(problems: Problems): void {
+  watch(problems: Problems, members: () => readonly LiveEdge[]): void {
     const { context, copy, replica } = this.#parts
     this.#problems = problems
+    const runs = (key: string): boolean => members().some(edge => edge.peerKey === key && !edge.isSilent)
     let clearAt = realClock.now()
     let rightAt = realClock.now()
     const check = async (): Promise<void> => {
       await replica.checkDisk(problems.diskFault)
       const split = replica.split()
       problems.set('split', split?.what, split?.hint)
-      const obstacle = copy.isEdge(this.#self) ? replica.obstacle() : notRegistered
+      const obstacle = copy.isEdge(this.#self) ? replica.obstacle(runs) : notRegistered
       if (obstacle === undefined) clearAt = realClock.now()
       const hasLasted = realClock.now() - clearAt > usualTimes.answerMs
       const isNews = hasLasted && obstacle?.what !== split?.what
