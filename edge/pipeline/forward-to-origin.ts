@@ -21,9 +21,9 @@ import {
   type OriginRequest,
   pathOf,
   requestFields,
-  shieldField,
   wasSent,
 } from '../proxy/origin-messages.ts'
+import { withShieldReply } from '../proxy/shield-field.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { CancellableRequest, cancellationOf } from '../semantics/cancellation.ts'
 import {
@@ -99,12 +99,12 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
   }
 }
 
-export function failed({ trace, isFromEdge }: IngressRequest, failure: OriginFailure): IngressResponse {
+export function failed({ trace, fromEdge }: IngressRequest, failure: OriginFailure): IngressResponse {
   const page = originFailed(failure)
   if (trace) trace.failure = page.failure
   // The other edge must not repeat a request that the origin may have acted on.
-  const isTold = isFromEdge && wasSent(failure.failure)
-  return isTold ? { ...page, fields: [...page.fields, [shieldField, failure.failure]] } : page
+  const isTold = fromEdge && wasSent(failure.failure)
+  return isTold ? { ...page, fields: withShieldReply(page.fields, { failure: failure.failure }) } : page
 }
 
 /** The request of a visitor as it is sent on. Synchronous if its head tells whether it has a body. */

@@ -66,7 +66,7 @@ test('challenges of the origin and requests of INXT itself stay on HTTP', async 
     { fields: [['User-Agent', 'inxt-health-check']] },
     { fields: [['User-Agent', 'inxt-smoke-test']] },
     { client: '127.0.0.1' },
-    { isFromEdge: true },
+    { fromEdge: {} },
     { isForFiles: true },
     { check: 'page' },
   ]

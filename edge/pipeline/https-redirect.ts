@@ -58,8 +58,8 @@ function withTarget(context: RequestContext, target: string): RequestContext {
 
 /** Whether the request comes from this server or from INXT itself. Whoever fakes that only keeps plain HTTP. */
 function isInternal(request: IngressRequest): boolean {
-  const { client, fields, isFromEdge, isFromFunction, isForFiles, filesOf, check } = request
-  if (isFromEdge || isFromFunction || isForFiles || filesOf || check) return true
+  const { client, fields, fromEdge, isFromFunction, isForFiles, filesOf, check } = request
+  if (fromEdge || isFromFunction || isForFiles || filesOf || check) return true
   return (
     isLoopbackClient(client) ||
     client === standInAddress ||

@@ -47,7 +47,7 @@ export function versionHosts(
       return (
         refusal(context, site.label, site.root) ??
         andThen(guard({ ...context, site, isVersionHost: true }, next), response =>
-          context.request.isFromEdge ? response : withoutIndexing(response),
+          context.request.fromEdge ? response : withoutIndexing(response),
         )
       )
     })

@@ -34,5 +34,5 @@ export function withFailurePage(pull: OriginPull, resolveFile: ResolveFile, cont
 /** Our commands read the cause from the edge's page. */
 function isForVisitor({ request }: RequestContext): boolean {
   const isCommand = /^inxt(-probe|-smoke-test)?$/.test(fieldValue(request.fields, 'user-agent') ?? '')
-  return !request.isFromEdge && !isCommand
+  return !request.fromEdge && !isCommand
 }

@@ -21,7 +21,7 @@ export interface Visit extends Pick<IngressRequest, 'client' | 'secure' | 'versi
 /** Carries `IngressResponse.failure` through a function, in base64. */
 export const failureField = 'x-inxt-failure'
 
-/** Names the version of the site in the requests to a shield and in its responses (shield.ts). */
+/** See shield-field.ts. */
 export const shieldField = 'x-inxt-shield'
 /** The time in ms that a shield or home edge took until its response began. */
 export const remoteTimeField = 'x-inxt-took'

@@ -21,7 +21,7 @@ import { withoutEdgeFields } from './edge-fields.ts'
 import { OriginCompression } from './origin-compression.ts'
 import type { PurgeKnowledge } from './other-edges.ts'
 import { forwardPublicly } from './public-urls.ts'
-import { answerAsShield, isForRelay } from './shield.ts'
+import { answerAsShield } from './shield.ts'
 import { packed } from './shield-coding.ts'
 import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 
@@ -53,7 +53,7 @@ export function pullByName(
     const { host } = required(context, 'authority')
     if (isByHash(host)) return notForwarded('the site was requested by its CID')
     if (atEdge !== undefined && context.rules?.proxy !== undefined) return atEdge(context)
-    if (context.request.isFromEdge) return answerAsShield(context, () => pull(context, target))
+    if (context.request.fromEdge) return answerAsShield(context, () => pull(context, target))
     return andThen(pull(context, target), response => withoutEdgeFields(response, host, suffixes))
   }
 }
@@ -90,9 +90,11 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const settings = required(context, 'rules').proxy?.origins.get(origin)
     const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
     const changes = changesFor(context, target, knowsPurges)
-    if (request.isFromEdge) {
+    if (request.fromEdge) {
       // For a relayed request, the other edge has decided that no stored response may answer.
-      const proxied = isForRelay(request) ? { ...changes.proxied, bypassesCache: true } : changes.proxied
+      const proxied = request.fromEdge.isForRelay
+        ? { ...changes.proxied, bypassesCache: true }
+        : changes.proxied
       const answer = chain({ ...context, request: withChanges(request, { ...changes, proxied }) })
       return settings?.compress === false ? answer : andThen(answer, got => packed(request, got, packing))
     }

@@ -9,6 +9,7 @@ import { chunksOf, noBody } from '../semantics/body.ts'
 import { heldBytesMax } from './held-body.ts'
 import type { Origin, OriginAnswer, OriginFailure, OriginRequest } from './origin-messages.ts'
 import { answerAsHome, runAtHome } from './placement.ts'
+import { readEdgeRequest } from './shield-field.ts'
 
 const call = { label: 'shop', root: 'one', route: '{}', address: '192.0.2.1', country: 'ID' }
 const large = 'a'.repeat(3 * heldBytesMax)
@@ -34,7 +35,13 @@ function homeWith(site: object, run: SiteFunctions['request'], isFromEdge = true
   return {
     name: 'home',
     async request(sent) {
-      const request = { ...sent, signal: sent.signal, target: sent.path, version: '1.1', isFromEdge }
+      const request = {
+        ...sent,
+        signal: sent.signal,
+        target: sent.path,
+        version: '1.1',
+        ...(isFromEdge && { fromEdge: readEdgeRequest(sent.fields) }),
+      }
       const context = { request, site, authority: { host: 'shop.example' } } as unknown as RequestContext
       const { status, fields } = await step(context, () => ({ status: 404, fields: [] }) as never)
       return answerOf(status, fields)

@@ -9,15 +9,7 @@ import type { FunctionVersion, SiteFunctions } from '../dependencies.ts'
 import { originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
 import { functionFailed } from '../pipeline/functions.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
-import {
-  emptyResponse,
-  emptyTrace,
-  type Field,
-  fieldValue,
-  type IngressRequest,
-  isNamed,
-  withChanges,
-} from '../semantics/message.ts'
+import { emptyResponse, emptyTrace, type Field, isNamed, withChanges } from '../semantics/message.ts'
 import {
   endToEnd,
   failureField,
@@ -27,18 +19,14 @@ import {
   shieldField,
 } from './origin-messages.ts'
 import { askShield, processing, relayedMethods } from './shield.ts'
+import { withShieldReply } from './shield-field.ts'
 
 type Call = FunctionVersion &
   OriginRequest['nearEdge'] &
   Pick<OriginRequest, 'visit' | 'callFields'> &
   Readonly<{ route: string; calledRoot?: string; id?: string | undefined }>
 
-/** Precedes the call, as JSON in base64. */
-const callMark = 'function '
-const ran: Field = [shieldField, 'ran']
-
-export const isPlaced = ({ fields }: Pick<IngressRequest, 'fields'>): boolean =>
-  fieldValue(fields, shieldField)?.startsWith(callMark) ?? false
+const ran = { hasRun: true }
 
 /** Returns the body as `unsent` if the function has to run here. Fault function/limited if it may have run already. */
 export async function runAtHome(home: Origin, call: Call, request: OriginRequest) {
@@ -46,13 +34,8 @@ export async function runAtHome(home: Origin, call: Call, request: OriginRequest
   if (!relayedMethods.test(method) || (upgrade && body) || isGrpc(request.fields)) return { unsent: body }
   // An edge that would ignore `callFields` finds another version, and declines.
   const version = call.callFields && { root: '', calledRoot: call.root }
-  const mark = callMark + Buffer.from(JSON.stringify({ ...call, ...version, visit })).toString('base64')
-  const outcome = await askShield(
-    home,
-    request,
-    mark,
-    ({ fields }) => fieldValue(fields, shieldField) === ran[1],
-  )
+  const asked = { call: JSON.stringify({ ...call, ...version, visit }) }
+  const outcome = await askShield(home, request, asked, ({ hasRun = false }) => hasRun)
   if (!('failure' in outcome)) return outcome
   throw new Fault('function/limited', `the home edge of ${call.label} did not answer`, {
     meaning: 'The function may have run there, so the request was not repeated.',
@@ -61,25 +44,22 @@ export async function runAtHome(home: Origin, call: Call, request: OriginRequest
 }
 
 export function answerAsHome(service: SiteFunctions | undefined): IngressStep {
-  return (context, next) =>
-    service && context.request.isFromEdge && isPlaced(context.request)
-      ? runHere(service, context)
-      : next(context)
+  return (context, next) => {
+    const call = context.request.fromEdge?.call
+    return service && call !== undefined ? runHere(service, context, JSON.parse(call)) : next(context)
+  }
 }
 
-async function runHere(service: SiteFunctions, context: RequestContext) {
+async function runHere(service: SiteFunctions, context: RequestContext, call: Call) {
   const { request } = context
   const site = required(context, 'site')
-  const text = fieldValue(request.fields, shieldField)!.slice(callMark.length)
-  const { root, calledRoot, isPreview, route, visit, callFields, address, country, id }: Call = JSON.parse(
-    `${Buffer.from(text, 'base64')}`,
-  )
+  const { root, calledRoot, isPreview, route, visit, callFields, address, country, id } = call
   const isSame = (calledRoot ?? root) === site.root && Boolean(isPreview) === Boolean(site.isPreview)
   if (!isSame || !(await service.find(site, request))) return emptyResponse(409, [])
   const received = await originRequest(context, { name: '' })
   // The other edge can take a large body back until the function's process reads it.
   async function* accepted(body: AsyncIterable<Uint8Array>) {
-    request.interim?.(processing, [ran])
+    request.interim?.(processing, withShieldReply([], ran))
     yield* body
   }
   const sent = withChanges(received, {
@@ -92,13 +72,12 @@ async function runHere(service: SiteFunctions, context: RequestContext) {
   })
   try {
     const response = responseFrom(request, await service.request(site, route, sent), 'function')
-    const fields = response.fields.filter(([name]) => !isNamed(name, shieldField))
-    return { ...response, fields: [...fields, ran], isRelayed: true }
+    return { ...response, fields: withShieldReply(response.fields, ran), isRelayed: true }
   } catch (error) {
     if (!isFault(error)) throw error
     if (error.code === 'function/unavailable') return emptyResponse(503, [])
     const page = functionFailed(error)
     const failure: Field = [failureField, Buffer.from(page.failure ?? '').toString('base64')]
-    return { ...page, fields: [...page.fields, failure, ran] }
+    return { ...page, fields: withShieldReply([...page.fields, failure], ran) }
   }
 }

@@ -8,6 +8,7 @@ import { serveHttp } from '../io/server.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { type Handler, withChanges } from '../semantics/message.ts'
 import type { ShieldWay } from './other-edges.ts'
+import { readEdgeRequest } from './shield-field.ts'
 
 /** Starts an origin, a shield that serves the version `root`, and an edge that uses it. */
 async function shielded(t: TestContext, answer: RequestListener, root = 'root', pull = {}) {
@@ -15,7 +16,8 @@ async function shielded(t: TestContext, answer: RequestListener, root = 'root', 
   const site = { origin: url, settings: { shield: true } }
   const sites = { find: () => ({ root, sequence: 1 }), labelOfDomain: () => 'shop' }
   const shield = await startEdge(t, { ...site, pull, ingress: { sites } })
-  const ingress: Handler = request => shield.ingress(withChanges(request, { isFromEdge: true }))
+  const ingress: Handler = request =>
+    shield.ingress(withChanges(request, { fromEdge: readEdgeRequest(request.fields) }))
   const server = await serveHttp({
     address: '127.0.0.1',
     port: 0,

@@ -20,6 +20,7 @@ import { discard, noBody } from '../semantics/body.ts'
 import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import {
   type Answer,
+  type EdgeRequest,
   emptyResponse,
   type Field,
   fieldValue,
@@ -44,6 +45,7 @@ import {
   wasSent,
 } from './origin-messages.ts'
 import { lateMs, type ShieldUse, type ShieldWay } from './other-edges.ts'
+import { edgeRequestField, readShieldReply, type ShieldReply, withShieldReply } from './shield-field.ts'
 
 interface ShieldOptions extends Pick<Clock, 'now' | 'after'> {
   /** Returns undefined if this edge is the shield, or if there is none for this use. */
@@ -54,8 +56,6 @@ interface ShieldOptions extends Pick<Clock, 'now' | 'after'> {
 
 /** Time after which no further edge is asked for a copy. Each may wait for a connection to the origin. */
 const borrowMs = 8000
-/** Follows the version in a relayed request. */
-const relayMark = '; relay'
 /** A shield sends this field if its cache keeps the pages of users with cookies and API keys to themselves. */
 const carefulField: Field = ['x-inxt-credentials', 'private']
 /** The interim status with which the shield accepts a relayed body. */
@@ -132,9 +132,8 @@ async function send(
   const outcome = await askShield(
     shield,
     sent,
-    use === 'relay' ? root + relayMark : root,
-    answer =>
-      fieldValue(answer.fields, shieldField) === root && (use === 'relay' || !mayBePersonal(answer, request)),
+    { version: root, isForRelay: use === 'relay' },
+    ({ version }, answer) => version === root && (use === 'relay' || !mayBePersonal(answer, request)),
   )
   if ('unsent' in outcome) {
     void check()
@@ -148,29 +147,30 @@ async function send(
   return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
 }
 
-/** `mark` is the value of the shield's field. Returns the body as `unsent` if this edge may still answer by itself. */
+/** Returns the body as `unsent` if this edge may still answer by itself. */
 export async function askShield(
   shield: Origin,
   sent: OriginRequest,
-  mark: string,
-  isUsable: (answer: OriginAnswer) => boolean,
+  asked: EdgeRequest,
+  isUsable: (reply: ShieldReply, answer: OriginAnswer) => boolean,
 ): Promise<OriginAnswer | OriginFailure | { readonly unsent: OriginRequest['body'] }> {
   const body = sent.body && new HeldBody(sent.body)
-  const fields: Field[] = [...sent.fields, [shieldField, mark]]
+  const fields: Field[] = [...sent.fields, edgeRequestField(asked)]
   const interim = (status: number, received: readonly Field[]): void =>
     hasField(received, shieldField) ? body?.accept() : sent.interim?.(status, received)
   const outcome = await shield.request(withChanges(sent, { fields, body, interim })).catch(reason => {
     body?.close()
     throw reason
   })
-  if (!('failure' in outcome) && isUsable(outcome)) {
+  const reply = 'failure' in outcome ? {} : readShieldReply(outcome.fields)
+  if (!('failure' in outcome) && isUsable(reply, outcome)) {
     const tookMs = Number(fieldValue(outcome.fields, remoteTimeField))
     if (sent.trace && tookMs >= 0) sent.trace.remoteMs = tookMs
     if (body) void outcome.ended.then(() => body.close())
     return outcome
   }
   if (!('failure' in outcome)) discard(outcome.body)
-  const failure = finalFailure(outcome, isRepeatable(sent))
+  const failure = finalFailure(outcome, reply, isRepeatable(sent))
   const unsent = body?.takeBack()
   if (failure === undefined && (body === undefined || unsent !== undefined)) return { unsent }
   body?.close()
@@ -179,7 +179,7 @@ export async function askShield(
 
 function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse | undefined {
   const { method, fields, addedFields, check } = request
-  if (request.isFromEdge) return undefined
+  if (request.fromEdge) return undefined
   if (isShared) return 'cache'
   // A check is about this edge. The shield would drop fields such as X-Forwarded-User.
   if (check !== undefined || addedFields?.length || isVersionHost) return undefined
@@ -190,14 +190,17 @@ function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse 
 }
 
 /** Returns undefined if the request may still go to the origin directly. */
-function finalFailure(outcome: OriginAnswer | OriginFailure, mayRepeat: boolean): OriginFailure | undefined {
+function finalFailure(
+  outcome: OriginAnswer | OriginFailure,
+  { failure }: ShieldReply,
+  mayRepeat: boolean,
+): OriginFailure | undefined {
   if ('failure' in outcome) {
     if (outcome.failure === 'silent') return outcome
     const what = 'the connection to its shield was lost'
     return wasSent(outcome.failure) && !mayRepeat ? { ...outcome, what } : undefined
   }
-  const mark = fieldValue(outcome.fields, shieldField)
-  return wasSent(mark) ? { failure: mark, what: 'it did not answer the shield' } : undefined
+  return failure && { failure, what: 'it did not answer the shield' }
 }
 
 /** Whether the shield took a response from its cache that has no stated lifetime, or may be another user's. */
@@ -213,9 +216,6 @@ function mayBePersonal(
   return !hasField(fields, carefulField[0]) && !isPublic(request, fields, freshness)
 }
 
-export const isForRelay = ({ fields }: Pick<IngressRequest, 'fields'>): boolean =>
-  fieldValue(fields, shieldField)?.endsWith(relayMark) ?? false
-
 /**
  * Answers another edge with `pull`. A response without the shield's field tells that edge that it may contact the
  * origin itself, so each response after which the origin may have acted must have the field.
@@ -223,18 +223,15 @@ export const isForRelay = ({ fields }: Pick<IngressRequest, 'fields'>): boolean 
 export async function answerAsShield(context: RequestContext, pull: () => Answer): Promise<IngressResponse> {
   const { request } = context
   const { root } = required(context, 'site')
-  const wanted = fieldValue(request.fields, shieldField) ?? root
-  if (wanted !== root && wanted !== root + relayMark) return emptyResponse(409, [])
-  const mark: Field = [shieldField, root]
-  if (announcesContent(request)) request.interim?.(processing, [mark])
+  const { version = root, call } = request.fromEdge!
+  if (version !== root || call !== undefined) return emptyResponse(409, [])
+  if (announcesContent(request)) request.interim?.(processing, withShieldReply([], { version }))
   try {
     const response = await pull()
     // The edge's own error pages get no version, because the other edge may well reach the origin.
     if (response.status >= 500 && response.source === undefined) return { ...response, isRelayed: true }
-    const fields = response.fields.filter(
-      ([name]) => !isNamed(name, shieldField) && !isNamed(name, carefulField[0]),
-    )
-    return { ...response, fields: [...fields, mark, carefulField], isRelayed: true }
+    const fields = response.fields.filter(([name]) => !isNamed(name, carefulField[0]))
+    return { ...response, fields: [...withShieldReply(fields, { version }), carefulField], isRelayed: true }
   } catch (error) {
     if (!isFault(error) && !request.signal.aborted) throw error
     return { ...failed(request, { failure: 'broken', what: 'the request was interrupted' }), isRelayed: true }

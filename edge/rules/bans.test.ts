@@ -111,7 +111,7 @@ test('a ban covers an IPv6 network, except for its exempt and allowed addresses'
 test('checks, shields, functions and the addresses of edges are never banned', async t => {
   const { limits, statuses, lift } = await start(t, [{ ...limit, statuses: ['404'] }])
   limits.bans.spare(['198.51.100.1'])
-  const own = [{ check: 'page' }, { isForFiles: true, isFromEdge: true }, { isFromFunction: true }] as const
+  const own = [{ check: 'page' }, { isForFiles: true, fromEdge: {} }, { isFromFunction: true }] as const
   for (const [i, more] of [...own, { client: '::ffff:198.51.100.1' }].entries())
     assert.equal(await statuses('x x x x a', { client: `192.0.2.${i}`, ...more }), '404 404 404 404 200')
   assert.deepEqual(lift(), [])

@@ -53,8 +53,8 @@ export interface IngressRequest {
   readonly isFromTeam?: boolean
   /** A function fetches a URL of its own site. */
   readonly isFromFunction?: boolean
-  /** Another edge uses this one as its shield, and wants the response as the cache has it. */
-  readonly isFromEdge?: boolean
+  /** Set if another edge uses this one as its shield or home edge, and wants the response as the cache has it. */
+  readonly fromEdge?: EdgeRequest
   /** Fields that the edge vouches for, such as a user's name. Origins and functions get them, bypassing the cache. */
   readonly addedFields?: readonly Field[] | undefined
   /** Set once `target` has been rewritten for an origin. */
@@ -119,6 +119,15 @@ export interface Proxied {
   /** Overrides the origin's cache lifetime. */
   readonly lifetimeS?: number | undefined
   readonly staleOnErrorMs?: number | undefined
+}
+
+export interface EdgeRequest {
+  /** Version of the site that the other edge serves. */
+  readonly version?: string | undefined
+  /** Whether the request goes past the cache of the shield. */
+  readonly isForRelay?: boolean
+  /** Call of a function, as JSON (edge/proxy/placement.ts). */
+  readonly call?: string
 }
 
 /** A copy with changes, which creates no signal. `cancellation` replaces that of the request. */

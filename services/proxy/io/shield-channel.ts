@@ -7,8 +7,7 @@ import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import { type StreamRequest, StreamServer } from '../../../edge/io/serve-stream.ts'
 import { remoteTimeField } from '../../../edge/proxy/origin-messages.ts'
-import { isPlaced } from '../../../edge/proxy/placement.ts'
-import { isForRelay } from '../../../edge/proxy/shield.ts'
+import { readEdgeRequest } from '../../../edge/proxy/shield-field.ts'
 import {
   emptyResponse,
   fieldValue,
@@ -47,7 +46,8 @@ export function serveAsShield(
     const label = sites.labelOf((fieldValue(fields, 'host') ?? '').replace(/:\d+$/, ''))
     const isTrusted =
       label !== undefined && sites.trustedEdgesOf(label).some(({ peer }) => peer === from.peer)
-    if (!isTrusted || (method !== 'GET' && !isForRelay(request) && !isPlaced(request)))
+    const fromEdge = readEdgeRequest(fields)
+    if (!isTrusted || (method !== 'GET' && !fromEdge.isForRelay && fromEdge.call === undefined))
       return emptyResponse(403, [])
     if (!purges.hasAll(label, fieldValue(fields, purgesField) ?? '')) return emptyResponse(409, [])
     const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
@@ -58,7 +58,7 @@ export function serveAsShield(
       secure: fieldValue(fields, 'x-forwarded-proto') === 'https',
       client: isIP(visitor) === 0 ? from.address : visitor,
       isForFiles: true,
-      isFromEdge: true,
+      fromEdge,
     })
     const sent = response.fields.filter(([name]) => !isNamed(name, remoteTimeField))
     sent.push([remoteTimeField, (host.clock.now() - beganAt).toFixed(1)])
