@@ -25,13 +25,6 @@ export interface Expectation {
 /** Returns the round trip between two edges, or undefined if it is unknown. */
 export type BetweenMs<Peer> = (a: Peer, b: Peer) => number | undefined
 
-/** A measured edge, as seen from another. */
-interface Anchor {
-  readonly rttMs: number
-  readonly estimateMs: number
-  readonly apartMs: number | undefined
-}
-
 /** Delay of a visitor's access link. */
 const accessMs = 10
 /** Number of near edges from which the others are predicted. */
@@ -56,41 +49,30 @@ export function expectRoundTrips<Peer>(
   }
   const measured = decidingClaims(claims, estimates)
   const anchors = lowest(measured)
+  // An edge gets the detours of those that are nearer on the globe, so that only a measurement changes their order.
+  const detourMs = (ownMs: number): number => {
+    const detours = anchors.map(([anchor, rttMs]) => {
+      const estimateMs = estimates.get(anchor) ?? rttMs
+      return estimateMs <= ownMs ? rttMs - estimateMs : 0
+    })
+    return Math.max(0, ...detours)
+  }
   const expect = (peer: Peer, { place, areas }: SurveyedEdge): Expectation => {
     const claim = claims.get(peer)
-    const known = anchors
-      .filter(([anchor]) => anchor !== peer)
-      .map(([anchor, rttMs]) => ({
-        rttMs,
-        estimateMs: estimates.get(anchor) ?? rttMs,
-        apartMs: betweenMs(peer, anchor),
-      }))
-    const triangleMs = Math.max(0, ...known.map(({ rttMs, apartMs = rttMs }) => Math.abs(rttMs - apartMs)))
     const estimateMs = estimates.get(peer)
-    const predictedMs =
-      estimateMs && Math.max(triangleMs, estimateMs + detourMs(estimateMs, known, areas !== undefined))
+    const bounds = anchors.map(([anchor, rttMs]) =>
+      anchor === peer ? 0 : triangleShare * Math.abs(rttMs - (betweenMs(peer, anchor) ?? rttMs)),
+    )
     const lightBoundMs = place === undefined ? 0 : shortestMs({ ...here, radiusKm: 0 }, place)
     const isOpen = areas !== undefined && areas.get(area)?.isRecent !== true
     return {
-      rttMs: measured.get(peer) ?? predictedMs,
+      rttMs: measured.get(peer) ?? (estimateMs && estimateMs + detourMs(estimateMs)),
       isMeasured: measured.has(peer),
-      soonestMs: Math.max(lightBoundMs, triangleShare * triangleMs),
+      soonestMs: Math.max(lightBoundMs, ...bounds),
       open: isOpen ? { measuredMs: claim?.rttMs } : undefined,
     }
   }
   return new Map(Array.from(edges, ([peer, edge]) => [peer, expect(peer, edge)]))
-}
-
-/**
- * An edge gets the detours of the edges that are nearer on the globe, so that only a measurement changes their order.
- * Visitors probably also take the detour of its nearest measured neighbour. That guess counts if a try can correct it.
- */
-function detourMs(ownEstimateMs: number, anchors: readonly Anchor[], isSharing: boolean): number {
-  const neighbourMs = Math.min(...anchors.map(({ apartMs = Infinity }) => apartMs))
-  const alike = anchors.filter(
-    ({ apartMs, estimateMs }) => (isSharing && apartMs === neighbourMs) || estimateMs <= ownEstimateMs,
-  )
-  return Math.max(0, ...alike.map(({ rttMs, estimateMs }) => rttMs - estimateMs))
 }
 
 /** An edge without a place is at most as far as the way through an edge that has one. */

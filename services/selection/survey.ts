@@ -9,7 +9,6 @@ import { isPublic } from '../../resolver/selection/client-network.ts'
 import {
   type ClaimedPlace,
   contradictedPlaces,
-  fitsOthers,
 } from '../../resolver/selection/contradicted-places.ts'
 import type { SurveyedEdge } from '../../resolver/selection/expected-round-trips.ts'
 import { possibleMeasurements, visitorsContradict } from '../../resolver/selection/place-by-visitors.ts'
@@ -17,14 +16,9 @@ import type { LiveEdge } from '../live-edges.ts'
 import { type EdgeReport, measurementsOf } from './edge-report.ts'
 import type { Located } from './io/area-database.ts'
 
-interface Claim extends ClaimedPlace {
-  /** Set if the place is a city from the database. */
-  readonly country?: Place | undefined
-}
-
 export interface SurveyEntry extends SurveyedEdge {
   /** The place before it was compared with the round trips. */
-  readonly claim: Claim | undefined
+  readonly claim: ClaimedPlace | undefined
   /** Round trips that this edge measured to others. */
   readonly peersMs: ReadonlyMap<PeerId, number>
 }
@@ -64,17 +58,9 @@ export function surveyOf(
       const other = a === peer ? places.get(b) : b === peer ? places.get(a) : undefined
       return other === undefined ? [] : [[other.place, rttMs] as const]
     })
-  /** A database that names the wrong city is often right about the country. */
-  const fittingCountry = (peer: PeerId): Place | undefined => {
-    const { claim, areas = new Map() } = reported.get(peer)!
-    const place = claim?.country
-    return place && fitsOthers(place, placedNeighbours(peer)) && !visitorsContradict(place, areas)
-      ? place
-      : undefined
-  }
   return new Map(
     Array.from(reported, ([peer, edge]) => {
-      const place = places.get(peer)?.place ?? fittingCountry(peer)
+      const place = places.get(peer)?.place
       const areas =
         edge.areas && place === undefined
           ? possibleMeasurements(edge.areas, placedNeighbours(peer))
@@ -95,7 +81,7 @@ export function reportedMs(
   return there === undefined ? back : Math.max(there, back ?? 0)
 }
 
-export function claimOf(address: string, report: EdgeReport | undefined, locate: Locate): Claim | undefined {
+export function claimOf(address: string, report: EdgeReport | undefined, locate: Locate): ClaimedPlace | undefined {
   if (report?.location !== undefined) {
     const [latitude, longitude] = report.location
     return { place: { latitude, longitude, radiusKm: statedRadiusKm }, isStated: true }
@@ -107,5 +93,5 @@ export function claimOf(address: string, report: EdgeReport | undefined, locate:
   const isStated = report?.country !== undefined
   const place = placeOfCountry(country)
   const city = country === ofAddress ? found?.city : undefined
-  return city ? { place: city, country: place, isStated: false } : place && { place, isStated }
+  return city ? { place: city, isStated: false } : place && { place, isStated }
 }
