@@ -14,7 +14,6 @@ import { LoadPlan } from '../../resolver/selection/load-plan.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { AreaDatabase, type Located } from './io/area-database.ts'
 import type { ClientMap } from './io/open-client-map.ts'
-import { createAdmittedRanker } from './rank-admitted-edges.ts'
 import { AreaRanker } from './rank-areas.ts'
 import { type Distances, EdgeRanker, type EdgeRanking, fallbackCount } from './rank-edges.ts'
 import type { Survey } from './survey.ts'
@@ -61,7 +60,6 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
   const plan = new LoadPlan<PeerId, Area>(noArea, settings['clients.spareMs'])
   const ranker = new EdgeRanker(options, plan, now)
   const areas = new AreaRanker(options, survey, settings['clients.spareMs'])
-  const admitted = createAdmittedRanker(rttMs, now)
   const database = memoize(
     options.database,
     memory => memory && new AreaDatabase(memory, settings['clients.prefixesMax']),
@@ -79,8 +77,8 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
     const line = explained?.country === undefined ? map().find(client.octets).value : undefined
     return ranker.mapped(line, hasIpv6) ?? ranker.planned(area, hasIpv6)
   }
-  const nearTo = (area: Area, edges: readonly LiveEdge[], hasIpv6: boolean): EdgeRanking | undefined =>
-    area === noArea ? undefined : areas.rank(edges, area, hasIpv6)
+  const nearTo = (area: Area, edges: readonly LiveEdge[], hasIpv6: boolean): EdgeRanking =>
+    (area === noArea ? undefined : areas.rank(edges, area, hasIpv6)) ?? ranker.here(edges, hasIpv6)
   const pick = (choice: EdgeRanking, countMax: number): LiveEdge[] => {
     if (explained === undefined) return choice.pick(answerCount++, countMax)
     explained.choice = choice
@@ -99,11 +97,11 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
     areaOf,
     distanceMs,
     betweenMs: areas.betweenMs,
-    nearHere: countMax => ranker.bandsFromHere().flat().slice(0, countMax),
+    nearHere: countMax => ranker.nearHere().slice(0, countMax),
     nearestEdges(client, countMax, hasIpv6 = false) {
       const area = areaOf(client)
       const choice =
-        assignedTo(client, area, hasIpv6) ?? nearTo(area, serving(), hasIpv6) ?? ranker.here(hasIpv6)
+        assignedTo(client, area, hasIpv6) ?? nearTo(area, serving(), hasIpv6)
       const edges = pick(choice, countMax)
       if (edges.length === 0) return edges
       const counters = client.octets.length === 4 ? ipv4Counters : ipv6Counters
@@ -120,7 +118,7 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
           assigned.source === 'plan' && area === noArea ? Math.min(countMax, fallbackCount) : 1
         if (usable.length >= neededCount) return counted(area, assigned, usable)
       }
-      const choice = nearTo(area, edges, hasIpv6) ?? admitted(edges, hasIpv6)
+      const choice = nearTo(area, edges, hasIpv6)
       return counted(area, choice, pick(choice, countMax))
     },
     scopeBits(client) {
@@ -134,7 +132,7 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
       explained = { country: typeof asker === 'string' ? asker : undefined }
       try {
         const answer = ask()
-        const choice = explained.choice ?? nearTo(area, serving(), false) ?? ranker.here(false)
+        const choice = explained.choice ?? nearTo(area, serving(), false)
         const from = choice.source === 'here' || survey().size === 0 ? noArea : area
         const isMeasured = (peer: PeerId): boolean => areas.expectations(from).get(peer)?.isMeasured === true
         const distanceTo = (peer: PeerId) => ({ rttMs: distanceMs(from, peer), isMeasured: isMeasured(peer) })

@@ -8,12 +8,10 @@ import { fractionOf, inProportion } from '../../resolver/selection/distance-band
 import { type Expectation, expectRoundTrips } from '../../resolver/selection/expected-round-trips.ts'
 import { nearEdges } from '../../resolver/selection/near-edges.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Distances, EdgeRanking } from './rank-edges.ts'
+import type { ByFamily, Distances, EdgeRanking } from './rank-edges.ts'
 import { reportedMs, type Survey } from './survey.ts'
 
 type Edges = readonly LiveEdge[]
-/** The ranking for all clients is followed by the one for those that need IPv6. */
-type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
 
 /** Anybody can ask about every area for each site with edges of its own. A ranking takes about 1 kB. */
 const rankingsMax = 8192

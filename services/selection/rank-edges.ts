@@ -34,6 +34,18 @@ export interface EdgeRanking {
 export const fallbackCount = 2
 /** Such a client is only roughly where this edge is, so all edges of the region count as near. */
 const regionMs = 40
+/** Anybody can ask for any site as often as they like, and a ranking looks at each of thousands of edges. */
+const reuseMs = 1000
+
+type Edges = readonly LiveEdge[]
+/** The ranking for all clients is followed by the one for those that need IPv6. */
+export type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
+
+interface FromHere {
+  readonly distances: ReadonlyMap<PeerId, number>
+  readonly rankings: WeakMap<Edges, ByFamily>
+  readonly untilAt: number
+}
 
 export class EdgeRanker {
   readonly #sources: Distances
@@ -46,7 +58,7 @@ export class EdgeRanker {
     this.#sources = sources
     this.#plan = plan
     this.#now = now
-    this.#rankings = memoize(sources.serving, serving => new Rankings(serving, sources))
+    this.#rankings = memoize(sources.serving, serving => new Rankings(serving))
   }
 
   /** Returns undefined unless the line has a serving edge. */
@@ -59,41 +71,46 @@ export class EdgeRanker {
     return shares && this.#rankings().ofShares(shares, hasIpv6)
   }
 
-  here(hasIpv6: boolean): EdgeRanking {
-    return this.#rankings().ofHere(this.bandsFromHere(), hasIpv6)
+  /** `edges` is the same array until one changes. */
+  here(edges: Edges, hasIpv6: boolean): EdgeRanking {
+    const { rankings, distances } = this.#fromHere()
+    const known = rankings.get(edges) ?? rankings.set(edges, this.#rank(edges, distances)).get(edges)!
+    return known[hasIpv6 ? 1 : 0]!
   }
 
-  /** Returns the bands as seen from this edge. Their distances are at most a second old. */
-  bandsFromHere(): Bands<LiveEdge> {
-    const rankings = this.#rankings()
-    const now = this.#now()
-    if (now >= rankings.here.untilAt) rankings.here = { bands: this.#measure(), untilAt: now + 1000 }
-    return rankings.here.bands
+  /** Returns the serving edges, nearest first. */
+  nearHere(): LiveEdge[] {
+    const { distances } = this.#fromHere()
+    return bandsOf(this.#sources.serving(), ({ peer }) => distances.get(peer)).flat()
   }
 
-  #measure(): Bands<LiveEdge> {
+  #rank(edges: Edges, distances: FromHere['distances']): ByFamily {
+    const rttMs = (peer: PeerId) => distances.get(peer) ?? this.#sources.rttMs(peer)
+    const bands = bandsOf(edges, ({ peer }) => rttMs(peer))
+    return [rankFromHere(bands, rttMs), rankFromHere(withIpv6(bands), rttMs)]
+  }
+
+  #fromHere(): FromHere {
     const { serving, rttMs } = this.#sources
+    const known = this.#rankings()
+    const now = this.#now()
+    if (known.here !== undefined && now < known.here.untilAt) return known.here
     const distances = this.#steady.update(serving().map(({ peer }) => [peer, rttMs(peer)]))
-    return bandsOf(serving(), ({ peer }) => distances.get(peer))
+    return (known.here = { distances, rankings: new WeakMap(), untilAt: now + reuseMs })
   }
 }
-
-/** The ranking for all clients is followed by the one for those that need IPv6. */
-type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
 
 /**
  * The rankings among one list of serving edges. Each is made once for a line of the map or a plan, and ends with it
  * or with the list.
  */
 class Rankings {
-  here: { readonly bands: Bands<LiveEdge>; readonly untilAt: number } = { bands: [], untilAt: -Infinity }
-  readonly #sources: Distances
+  here: FromHere | undefined
   /** Edges by peer id and by each of their addresses. */
   readonly #edges: ReadonlyMap<string, LiveEdge>
   readonly #known = new WeakMap<object, ByFamily>()
 
-  constructor(serving: readonly LiveEdge[], sources: Distances) {
-    this.#sources = sources
+  constructor(serving: readonly LiveEdge[], ) {
     this.#edges = new Map(
       serving.flatMap(edge => [edge.ipv6, edge.address, edge.peer].map(key => [key, edge])),
     )
@@ -105,10 +122,6 @@ class Rankings {
 
   ofShares(shares: readonly Share<PeerId>[], hasIpv6: boolean): EdgeRanking | undefined {
     return (this.#known.get(shares) ?? this.#rankShares(shares))[hasIpv6 ? 1 : 0]
-  }
-
-  ofHere(bands: Bands<LiveEdge>, hasIpv6: boolean): EdgeRanking {
-    return (this.#known.get(bands) ?? this.#rankHere(bands))[hasIpv6 ? 1 : 0]!
   }
 
   #rankLine(line: readonly MappedEdge[]): ByFamily {
@@ -130,10 +143,6 @@ class Rankings {
       const pick: EdgeRanking['pick'] = (turn, countMax) => twoInProportion(found, turn).slice(0, countMax)
       return { source: 'plan', preferred: found.map(({ edge }) => edge), pick }
     })
-  }
-
-  #rankHere(bands: Bands<LiveEdge>): ByFamily {
-    return this.#keep(bands, hasIpv6 => rankFromHere(hasIpv6 ? withIpv6(bands) : bands, this.#sources.rttMs))
   }
 
   #keep(key: object, rank: (hasIpv6: boolean) => EdgeRanking | undefined): ByFamily {
