@@ -100,8 +100,7 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
     nearHere: countMax => ranker.nearHere().slice(0, countMax),
     nearestEdges(client, countMax, hasIpv6 = false) {
       const area = areaOf(client)
-      const choice =
-        assignedTo(client, area, hasIpv6) ?? nearTo(area, serving(), hasIpv6)
+      const choice = assignedTo(client, area, hasIpv6) ?? nearTo(area, serving(), hasIpv6)
       const edges = pick(choice, countMax)
       if (edges.length === 0) return edges
       const counters = client.octets.length === 4 ? ipv4Counters : ipv6Counters

@@ -110,7 +110,7 @@ class Rankings {
   readonly #edges: ReadonlyMap<string, LiveEdge>
   readonly #known = new WeakMap<object, ByFamily>()
 
-  constructor(serving: readonly LiveEdge[], ) {
+  constructor(serving: readonly LiveEdge[]) {
     this.#edges = new Map(
       serving.flatMap(edge => [edge.ipv6, edge.address, edge.peer].map(key => [key, edge])),
     )

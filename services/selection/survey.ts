@@ -2,14 +2,10 @@
 // reports and the same database, so an area gets the same answer from all of them.
 
 import { placeOfCountry } from '../../base/geography/countries.ts'
-import type { Place } from '../../base/geography/globe.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { isPublic } from '../../resolver/selection/client-network.ts'
-import {
-  type ClaimedPlace,
-  contradictedPlaces,
-} from '../../resolver/selection/contradicted-places.ts'
+import { type ClaimedPlace, contradictedPlaces } from '../../resolver/selection/contradicted-places.ts'
 import type { SurveyedEdge } from '../../resolver/selection/expected-round-trips.ts'
 import { possibleMeasurements, visitorsContradict } from '../../resolver/selection/place-by-visitors.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -81,7 +77,11 @@ export function reportedMs(
   return there === undefined ? back : Math.max(there, back ?? 0)
 }
 
-export function claimOf(address: string, report: EdgeReport | undefined, locate: Locate): ClaimedPlace | undefined {
+export function claimOf(
+  address: string,
+  report: EdgeReport | undefined,
+  locate: Locate,
+): ClaimedPlace | undefined {
   if (report?.location !== undefined) {
     const [latitude, longitude] = report.location
     return { place: { latitude, longitude, radiusKm: statedRadiusKm }, isStated: true }
