@@ -230,12 +230,7 @@ async function secretChanges(chain: OpenChain, roster: Roster, name: string): Pr
     }))
     return { changes, gaps: [] }
   } catch (error) {
-    if (!isFault(error)) throw error
-    return {
-      changes: [],
-      gaps: [`the secrets of ${name} are not listed: ${error.message}`],
-      isCut: isOutage(error),
-    }
+    return missingPart(`the secrets of ${name}`, error)
   }
 }
 
@@ -245,11 +240,11 @@ async function ruleChanges(chain: OpenChain, name: string): Promise<Part> {
     const site = await RuleEdges.open({ chain, wallet, edges, name })
     return { changes: ruleHistory(name, (await site.read()).changes, site.rights.nameOf), gaps: [] }
   } catch (error) {
-    if (!isFault(error)) throw error
-    return {
-      changes: [],
-      gaps: [`the rules of ${name} are not listed: ${error.message}`],
-      isCut: isOutage(error),
-    }
+    return missingPart(`the rules of ${name}`, error)
   }
+}
+
+function missingPart(what: string, error: unknown): Part {
+  if (!isFault(error)) throw error
+  return { changes: [], gaps: [`${what} are not listed: ${error.message}`], isCut: isOutage(error) }
 }
