@@ -19,6 +19,7 @@ import {
   type OriginAnswer,
   type OriginFailure,
   type OriginRequest,
+  type Outcome,
   pathOf,
   requestFields,
   wasSent,
@@ -63,7 +64,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
     const until = health?.get('until') ?? 0
     return until > 0 && now() < until
   }
-  const recordOutcome = (outcome: OriginAnswer | OriginFailure): void => {
+  const recordOutcome = (outcome: Outcome): void => {
     if ('failure' in outcome) meter.count(`origin.${outcome.failure}`)
     if ('failure' in outcome && (outcome.isOfHost || /^(refused|busy)$/.test(outcome.failure))) return
     if (!('failure' in outcome) || outcome.failure !== 'down') health?.set('failures', 0)

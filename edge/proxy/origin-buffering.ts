@@ -15,6 +15,7 @@ import {
   type OriginAnswer,
   type OriginFailure,
   type OriginRequest,
+  type Outcome,
 } from './origin-messages.ts'
 import { Spool, type SpoolFile, type SpoolOptions } from './spool.ts'
 
@@ -34,8 +35,6 @@ export interface BufferingOptions {
   readonly meter: Meter
   readonly after: Clock['after']
 }
-
-type Outcome = OriginAnswer | OriginFailure
 
 /** Read rate from which a visitor is served without spooling to disk. */
 const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }

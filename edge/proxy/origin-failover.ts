@@ -12,13 +12,7 @@ import { discard } from '../semantics/body.ts'
 import type { Field } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
 import { checkOrigin, defaultOriginCheck, visitFields } from './check-origin.ts'
-import {
-  isRepeatable,
-  type Origin,
-  type OriginAnswer,
-  type OriginFailure,
-  type OriginRequest,
-} from './origin-messages.ts'
+import { isRepeatable, type Origin, type OriginRequest, type Outcome } from './origin-messages.ts'
 import { ServerState } from './server-states.ts'
 import { clientOf } from './site-slots.ts'
 
@@ -28,8 +22,6 @@ export interface FailoverOptions extends Clock {
 }
 
 type Settings = Pick<OriginSettings, 'balance' | 'health'>
-type Outcome = OriginAnswer | OriginFailure
-
 interface Server {
   readonly origin: Origin
   readonly state: ServerState

@@ -97,6 +97,8 @@ export interface OriginFailure {
   readonly needsLength?: boolean
 }
 
+export type Outcome = OriginAnswer | OriginFailure
+
 /** Whether the origin may have acted on a request that failed in this way. */
 export const wasSent = (failure: string | undefined): failure is OriginFailure['failure'] =>
   failure === 'silent' || failure === 'broken' || failure === 'malformed'
@@ -105,7 +107,7 @@ export interface Origin {
   /** Scheme, host and port. */
   readonly name: string
   /** Rejects only with the reason of `signal`. */
-  request(request: OriginRequest): Promise<OriginAnswer | OriginFailure>
+  request(request: OriginRequest): Promise<Outcome>
   /** Whether the site has lost its access, and with it the right to the stored responses. */
   readonly isClosed?: ((asker: { readonly signal: AbortSignal }) => boolean | Promise<boolean>) | undefined
 }

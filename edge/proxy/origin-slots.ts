@@ -13,7 +13,7 @@ import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 import { cancellationOf } from '../semantics/cancellation.ts'
-import type { OriginAnswer, OriginFailure, OriginRequest } from './origin-messages.ts'
+import type { OriginRequest, Outcome } from './origin-messages.ts'
 import { OriginWindow, type WindowOptions } from './origin-window.ts'
 import { clientOf, type Refusal, tooManyWaiting } from './site-slots.ts'
 import { SlotQueue, type SlotScope } from './slot-queue.ts'
@@ -168,7 +168,7 @@ export class OriginSlots {
     return slot
   }
 
-  headArrived(slot: OriginSlot, outcome: OriginAnswer | OriginFailure, now: number): void {
+  headArrived(slot: OriginSlot, outcome: Outcome, now: number): void {
     const isAnswered = !('failure' in outcome)
     const isAdaptive = this.#options.concurrency === undefined
     const isPage = slot.load > 0 && !slot.isHeld

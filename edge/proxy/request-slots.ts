@@ -16,8 +16,8 @@ import {
   isGrpc,
   type Origin,
   type OriginAnswer,
-  type OriginFailure,
   type OriginRequest,
+  type Outcome,
 } from './origin-messages.ts'
 import { type OriginSlot, type OriginSlotOptions, OriginSlots } from './origin-slots.ts'
 import type { AcquireSlot, Refusal, Slot } from './site-slots.ts'
@@ -32,7 +32,6 @@ export interface SlotOptions extends OriginSlotOptions {
   readonly onFull?: () => void
 }
 
-type Outcome = OriginAnswer | OriginFailure
 type Admission = Running | Refusal
 
 /** Duration after which a request counts as a stream. */

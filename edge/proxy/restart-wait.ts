@@ -6,7 +6,7 @@
 import type { Clock } from '../../base/io/clock.ts'
 import type { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 import { type Cancellation, cancellationOf, type Watcher } from '../semantics/cancellation.ts'
-import type { Origin, OriginAnswer, OriginFailure, OriginRequest } from './origin-messages.ts'
+import type { Origin, OriginRequest, Outcome } from './origin-messages.ts'
 import { clientOf } from './site-slots.ts'
 
 interface WaitOptions extends Clock {
@@ -15,8 +15,6 @@ interface WaitOptions extends Clock {
   /** Limit on waiting requests. Further ones fail at once. */
   readonly waiting: SharedFairShare | 'none'
 }
-
-type Outcome = OriginAnswer | OriginFailure
 
 const intervalMs = 250
 

@@ -40,6 +40,7 @@ import {
   type OriginAnswer,
   type OriginFailure,
   type OriginRequest,
+  type Outcome,
   remoteTimeField,
   shieldField,
   wasSent,
@@ -153,7 +154,7 @@ export async function askShield(
   sent: OriginRequest,
   asked: EdgeRequest,
   isUsable: (reply: ShieldReply, answer: OriginAnswer) => boolean,
-): Promise<OriginAnswer | OriginFailure | { readonly unsent: OriginRequest['body'] }> {
+): Promise<Outcome | { readonly unsent: OriginRequest['body'] }> {
   const body = sent.body && new HeldBody(sent.body)
   const fields: Field[] = [...sent.fields, edgeRequestField(asked)]
   const interim = (status: number, received: readonly Field[]): void =>
@@ -191,7 +192,7 @@ function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse 
 
 /** Returns undefined if the request may still go to the origin directly. */
 function finalFailure(
-  outcome: OriginAnswer | OriginFailure,
+  outcome: Outcome,
   { failure }: ShieldReply,
   mayRepeat: boolean,
 ): OriginFailure | undefined {

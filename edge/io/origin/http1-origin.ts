@@ -14,7 +14,7 @@
 // clients. Once an origin has had no free worker (accept-check.ts), all edges give their connections back quickly.
 
 import { requestHead } from '../../http1/request-head.ts'
-import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import type { OriginFailure, OriginRequest, Outcome } from '../../proxy/origin-messages.ts'
 import { cancellationOf } from '../../semantics/cancellation.ts'
 import { AcceptCheck } from './accept-check.ts'
 import { fullOriginListeners, wasFull } from './full-origins.ts'
@@ -73,7 +73,7 @@ export class Http1Origin implements Pool {
     this.#isUnproven = !timeouts.isConcurrent && !connector.isDirect && connector.url.protocol === 'http:'
   }
 
-  request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
+  request(request: OriginRequest): Promise<Outcome> {
     const cancellation = cancellationOf(request)
     if (cancellation.reason !== undefined) return Promise.reject(cancellation.reason)
     if (this.#closed !== undefined) return Promise.resolve(closing)

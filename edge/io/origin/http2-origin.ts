@@ -9,7 +9,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import { Fault } from '../../../base/fault.ts'
 import { headBytesMax, ordinaryHeadBytesMax, relayedHeadBytesMax } from '../../../base/limits/head-sizes.ts'
 import { hasConnectionLogin } from '../../proxy/connection-login.ts'
-import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
+import type { OriginFailure, OriginRequest, Outcome } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
 import { firstWindowBytes, StreamWindows } from './http2-stream-windows.ts'
@@ -58,7 +58,7 @@ export class Http2Origin {
     this.#timeouts = timeouts
   }
 
-  async request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
+  async request(request: OriginRequest): Promise<Outcome> {
     const checking = this.#connector.addresses.check()
     if (checking !== undefined) await checking
     for (const one of this.#usable) if (one.isCurrent?.() === false) this.#retire(one)
@@ -172,7 +172,7 @@ function headOf(url: URL, { method, path, fields }: OriginRequest): Record<strin
 
 /** One request with its response. */
 class Exchange implements BodyQueueEvents {
-  readonly #result = Promise.withResolvers<OriginAnswer | OriginFailure>()
+  readonly #result = Promise.withResolvers<Outcome>()
   readonly #end = Promise.withResolvers<void>()
   readonly outcome = this.#result.promise
   readonly ended = this.#end.promise

@@ -10,9 +10,9 @@ import type { RequestHead } from '../../http1/request-head.ts'
 import { type ResponseEvents, ResponseParser } from '../../http1/response-parser.ts'
 import {
   isRepeatable,
-  type OriginAnswer,
   type OriginFailure,
   type OriginRequest,
+  type Outcome,
 } from '../../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../../semantics/body.ts'
 import type { Cancellation, Watcher } from '../../semantics/cancellation.ts'
@@ -56,13 +56,13 @@ const hasEnded = Promise.resolve()
 
 export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher {
   readonly head: RequestHead
-  readonly outcome: Promise<OriginAnswer | OriginFailure>
+  readonly outcome: Promise<Outcome>
   isOver = false
   readonly #request: OriginRequest
   readonly #cancellation: Cancellation
   readonly #timeouts: Timeouts
   readonly #parser: ResponseParser
-  #resolve!: (outcome: OriginAnswer | OriginFailure) => void
+  #resolve!: (outcome: Outcome) => void
   #reject!: (reason: unknown) => void
   #line: Line | undefined
   #socket: Duplex | undefined
