@@ -73,6 +73,14 @@ test('the first writes wait for the trial of the engines, the election and the s
     assert.deepEqual(await Promise.all([0, 1, 2].map(edge => put(world, edge, 'first'))), [true, true, true])
   }))
 
+test('the records of objects do not wait for the trial of the engines', () =>
+  inWorld(3, async world => {
+    world.triedAt = world.clock.now() + 600_000
+    const request = { kind: 'put', key: 'key', value: Buffer.from('record') } as const
+    assert.notEqual(await world.request(0, request, `${space} objects`), undefined)
+    assert.ok(world.clock.now() < world.triedAt)
+  }))
+
 test('an unused store outlives all of its first members, and a former member erases its copy', () =>
   inWorld(6, async world => {
     await put(world, 0, 'kept')

@@ -6,6 +6,7 @@ import { Fault, isFault, withoutFault } from '../../../../base/fault.ts'
 import { DamageFault } from '../../../../base/io/damaged-files.ts'
 import {
   compareIds,
+  embeddedFormat,
   isComplete,
   isNewer,
   isWritten,
@@ -13,6 +14,7 @@ import {
   type Pointer,
   type StoreId,
 } from '../../../../services/key-value/store-log.ts'
+import { isDatabaseSpace, isInternalSpace } from '../../../../services/key-value/value-spaces.ts'
 import { leaseMs } from '../../../../services/lease.ts'
 import { createStore, nextId } from './create-store.ts'
 import { homeOf, storesOfSite, withLaterHome } from './home-edge.ts'
@@ -192,7 +194,7 @@ export class LocalStores {
   }
 
   async #report(space: string, wakes: boolean, isForClient = false): Promise<StoreReply> {
-    const engine = await within(this.#context.clock, selfTestWaitMs, this.#context.engines.format())
+    const engine = await this.#formatFor(space)
     if (engine !== undefined) this.#copies.get(space)?.useFormat(engine)
     if (wakes && engine !== undefined) await this.#wake(space, engine, isForClient)
     const log = this.#context.logs.of(space)
@@ -230,11 +232,20 @@ export class LocalStores {
     }
   }
 
+  /** The records of objects never need the installed engine, so they do not start its self-test. */
+  async #formatFor(space: string): Promise<number | undefined> {
+    if (isInternalSpace(space) && !isDatabaseSpace(space)) return embeddedFormat
+    return within(this.#context.clock, selfTestWaitMs, this.#context.engines.format())
+  }
+
   /** Also wakes the site's other stores that this edge led last, because a page often uses several. */
   async #wake(space: string, format: number, isForClient: boolean): Promise<void> {
     const { self, logs } = this.#context
-    for (const other of storesOfSite(space))
-      if (other !== space && logs.of(other).state?.vote.candidate === self) this.#copyOf(other)?.want(format)
+    for (const other of storesOfSite(space)) {
+      if (other === space || logs.of(other).state?.vote.candidate !== self) continue
+      const otherFormat = await this.#formatFor(other)
+      if (otherFormat !== undefined) this.#copyOf(other)?.want(otherFormat)
+    }
     this.#copyOf(space)?.want(format)
     if (isForClient) for (const one of storesOfSite(space)) this.#copies.get(one)?.startEngineEarly()
     await this.#copies.get(space)?.untilReady(electionWaitMs)
