@@ -70,7 +70,7 @@ export interface FolderRequest
   readonly liveBeforeBuild?: string | undefined
   /** When the build began, in ms since the epoch. Of two overlapping jobs, the later one wins. */
   readonly startedAt?: number | undefined
-  /** Called before the upload if this publication has registered a new name. */
+  /** Called as soon as this publication has registered a new name. */
   readonly onRegistered?: () => Promise<void>
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
   readonly onStored?: (site: { readonly name: string; readonly root: string }) => Promise<void>
@@ -106,8 +106,9 @@ export interface PreparedUpload {
 }
 
 /**
- * Does all that precedes the upload, with a session that `stack` ends. `isLive` says whether the name will point to
- * it. Faults: name/*, config/unreadable, content/*, publish/*, chain/*, net/unreachable.
+ * Does all that precedes the upload, and the upload too if that precedes the registration. `stack` ends the session.
+ * `isLive` says whether the name will point to the folder. Faults: name/*, config/unreadable, content/*, publish/*,
+ * chain/*, net/unreachable.
  */
 export async function prepareUpload(
   request: FolderRequest,
@@ -140,13 +141,16 @@ export async function prepareUpload(
   const { root } = summary
   const store = async () =>
     uploadMissingBlocks(session, imported, await signGrant(session.account.wallet, name, root))
-  let storedEarly: StoredSite | undefined
+  let early: { readonly stored: StoredSite; readonly at: number } | undefined
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive, async () => {
-    if (uploadsFirst(session)) storedEarly = await store()
+    if (!uploadsFirst(session)) return
+    // After an interruption, the key makes the next run continue, and refuse a version that is not encrypted.
+    await request.siteKey?.store?.()
+    early = { stored: await store(), at: Date.now() }
   })
   if (owned.isNew) await request.onRegistered?.()
   // Migrations do not wait for the name.
-  if (storedEarly !== undefined && hasFunctions) await awaitRegistration(session.monitor, name)
+  if (early !== undefined && hasFunctions) await awaitRegistration(session.monitor, name)
   await trust?.store()
   if (isLive) await session.keepProtection(owned, imported)
   if (request.imported !== undefined) {
@@ -158,17 +162,17 @@ export async function prepareUpload(
     }
     await confirmWeakening(request, await describePublicFiles(change, imported.root))
   }
-  await request.siteKey?.store?.()
+  if (early === undefined) await request.siteKey?.store?.()
   const grant = await signGrant(session.account.wallet, name, root)
   const upload = async () => {
     const isPrivate = session.account.chain.addresses.builtIn !== undefined
     const [stored] = await Promise.all([
-      storedEarly ?? uploadMissingBlocks(session, imported, grant),
+      early?.stored ?? uploadMissingBlocks(session, imported, grant),
       isPrivate
         ? owned.isNew && checkNewNetwork(session.reports, request)
         : checkOpenNetwork(session.reports, request),
     ])
-    const ensureStored = copiesCheck(session, root, store)
+    const ensureStored = copiesCheck(session, root, store, early?.at)
     return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)), ensureStored }
   }
   return { session, owned, imported, upload }

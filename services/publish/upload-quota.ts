@@ -38,7 +38,7 @@ export interface UploadQuota {
 const sitesMax = 2
 /** Versions of one name: one every three seconds. */
 const rootsMax = 200
-/** Table capacity. Names cost rent, so nobody can fill it cheaply. */
+/** Table capacity. Names cost rent, and in a private network only the team can fill it. */
 const namesMax = 5000
 
 interface RootUse {

@@ -9,6 +9,8 @@ import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { openKey, publish as publishSite } from '../../client/inxt.ts'
+import { findEdges } from '../../client/io/find-network.ts'
+import { publishFolder } from '../../client/publish/publish.ts'
 import { cidOf, formatCid, rawCodec } from '../../content/dag/cid.ts'
 import { blockPathOf } from '../../content/io/block-files.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
@@ -79,6 +81,23 @@ test('a dropped version is deleted and in no backup, but offline versions stay',
   )
   await inxt('rollback blog')
   await inxt('rollback wiki')
+})
+
+test('a slow registration uploads the deleted first version of a site again', async t => {
+  await using stack = new AsyncDisposableStack()
+  const { network, copiesOf, untilDeleted } = await startEdges(1, stack)
+  const folder = join(network.folder, 'dropped')
+  await writeWhole(join(folder, 'index.html'), pageOf('dropped'))
+  const store = t.mock.fn(async () => {})
+  await publishFolder({
+    network: await findEdges({ data: network.edges[0]!.data }),
+    folder,
+    name: 'shop',
+    siteKey: { key: randomBytes(32), store },
+    onRegistered: async () => void (await untilDeleted()),
+    onStored: async () => assert.equal(copiesOf('dropped'), 1),
+  })
+  assert.equal(store.mock.callCount(), 1)
 })
 
 test('an edge keeps every preview that it lists, and a late answer uploads a deleted version again', async () => {

@@ -185,21 +185,24 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.deepEqual(await once(start(), 'exit'), [0, null])
   })
 
-  test('a first publication whose upload fails registers no name', async () => {
+  test('a first publication whose upload fails registers no name, but keeps its site key', async t => {
     const edge = network.edges[0]!
     const folder = join(network.folder, 'unlucky')
     await mkdir(folder)
     await writeFile(join(folder, 'index.html'), 'page')
     await writeFile(join(folder, 'film.mp4'), randomBytes(2 ** 21))
+    const store = t.mock.fn(async () => {})
     const failing = publishFolder({
       network: await findEdges({ data: edge.data }),
       folder,
       name: 'unlucky',
+      siteKey: { key: randomBytes(32), store },
       onProgress({ title }) {
         if (title.includes('accepts the upload')) rmSync(join(folder, 'film.mp4'), { force: true })
       },
     })
     await assert.rejects(failing, /film\.mp4/)
+    assert.equal(store.mock.callCount(), 1)
     const sites = (): Promise<string> => succeed(`sites --json --data ${edge.data}`)
     assert.doesNotMatch(await sites(), /unlucky/)
     await succeed('publish unlucky unlucky')
