@@ -51,7 +51,8 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
       origins.get(poolOf(edge)) ??
       createOrigin({ ...client, url: urlOf(edge), isConcurrent: true, ...(connect && { connect }) })
     origins.set(poolOf(edge), origin)
-    const fields: Field[] = [...request.fields, [passedField, 'passed']]
+    // No visitor can choose this id, because a request that has the field is never passed on.
+    const fields: Field[] = [...request.fields, [passedField, request.trace?.id ?? 'passed']]
     // The other edge applies the access rules again.
     if (request.password !== undefined) fields.push(['Authorization', request.password])
     if (request.passwordCookies !== undefined) fields.push(['Cookie', request.passwordCookies])

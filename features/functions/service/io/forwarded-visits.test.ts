@@ -8,7 +8,7 @@ import { utf8 } from '../../../../base/bytes.ts'
 import { createOtherEdges } from '../../../../edge/io/origin/forward-to-edge.ts'
 import type { OriginRequest } from '../../../../edge/proxy/origin-messages.ts'
 import { chunksOf } from '../../../../edge/semantics/body.ts'
-import { bytesResponse, type Handler, hasField } from '../../../../edge/semantics/message.ts'
+import { bytesResponse, emptyTrace, type Handler, hasField } from '../../../../edge/semantics/message.ts'
 import { type TestEdge, TestEdges } from '../../../../overlay/io/testing-channel.ts'
 import { acceptVisits, wayTo } from './forwarded-visits.ts'
 
@@ -72,6 +72,22 @@ test('on an open network, only an edge that the site admits can vouch for a link
   using second = forwarder(other, runner)
   assert.equal(await text((await first.request(visit('https')))!.body), 'true')
   assert.equal(await text((await second.request(visit('https')))!.body), 'false')
+})
+
+test('a request keeps its id, unless the site does not admit the sender', async () => {
+  await using edges = new TestEdges()
+  const [admitted, other, runner] = [await edges.add(), await edges.add(), await edges.add()]
+  serve(runner, [admitted], ({ trace }) => bytesResponse(200, [], utf8(`${trace?.id}`)))
+  using first = forwarder(admitted, runner)
+  using second = forwarder(other, runner)
+  const id = '9f3c41d07be2a655'
+  const traced = visit('https', { trace: { ...emptyTrace(), id } })
+  assert.equal(await text((await first.request(traced))!.body), id)
+  assert.equal(await text((await second.request(traced))!.body), 'undefined')
+  for (const name of ['X-Inxt-Request-Id', 'Inxt-Functions']) {
+    const answer = await first.request(visit('https', { fields: [...traced.fields, [name, id]] }))
+    assert.notEqual(answer && (await text(answer.body)), id)
+  }
 })
 
 test('a request that offers an upgrade keeps its body', async () => {

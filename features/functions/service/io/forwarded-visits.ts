@@ -5,7 +5,8 @@ import type { Duplex } from 'node:stream'
 import { Fault } from '../../../../base/fault.ts'
 import type { OtherEdge } from '../../../../edge/io/origin/forward-to-edge.ts'
 import { StreamServer } from '../../../../edge/io/serve-stream.ts'
-import { emptyResponse, fieldValue, type Handler } from '../../../../edge/semantics/message.ts'
+import { passedField } from '../../../../edge/proxy/origin-messages.ts'
+import { emptyResponse, emptyTrace, fieldValue, type Handler } from '../../../../edge/semantics/message.ts'
 import type { HostedSites, Peer, Peers } from '../../../../services/host.ts'
 
 const service = 'visits'
@@ -21,8 +22,8 @@ export interface VisitSources {
 }
 
 /**
- * Answers forwarded requests. Only an edge that the site admits may say who the visitor is, and, on an open
- * network, that the visitor has a link.
+ * Answers forwarded requests. Only an edge that the site admits may say who the visitor is, which id the request
+ * has, and, on an open network, that the visitor has a link.
  */
 export function acceptVisits(sources: VisitSources): void {
   const { channel, sites, serves, isPrivateNetwork, pipeline, onBug } = sources
@@ -39,8 +40,10 @@ export function acceptVisits(sources: VisitSources): void {
           const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
           const isBelieved = isIP(visitor) !== 0 && serves(label, from.peer)
           const secure = fieldValue(fields, 'x-forwarded-proto') === 'https'
+          const id = /^[0-9a-f]{16}$/.exec(fieldValue(fields, passedField) ?? '')?.[0]
           return handler({
             ...request,
+            trace: { ...emptyTrace(), id: serves(label, from.peer) ? id : undefined },
             secure,
             isFromTeam: isPrivateNetwork || serves(label, from.peer),
             client: isBelieved ? visitor : from.address,
