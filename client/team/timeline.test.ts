@@ -22,7 +22,7 @@ const textsOf = (problems: PastProblem[], changesAt: number[] = []): string[] =>
 test('a problem stands between the changes of its time', () => {
   assert.deepEqual(textsOf([death], [3000, 1000]), [
     'change 3000',
-    'C crashed (1 minute 40 seconds until 102000; left out of DNS by A)',
+    'C crashed (1 minute 40 seconds until 102000; all its sites; left out of DNS by A)',
     'change 1000',
   ])
 })
@@ -34,7 +34,7 @@ test('the text claims no end and no failover that nobody saw', () => {
     { ...death, kind: 'origin', what: 'failing', state: 'open', times: 4 },
   ]
   assert.deepEqual(textsOf(problems), [
-    'C crashed (1 minute 40 seconds until 102000)',
+    'C crashed (1 minute 40 seconds until 102000; all its sites)',
     'full\\x1b (1 minute 40 seconds until 102000 or later; at C)',
     'failing (4 times in 1 minute 40 seconds so far; at A, C)',
   ])

@@ -30,7 +30,8 @@ export function timelineOf({ changes, problems }: Lists, timeText: (at: number) 
     const where = edges && `; ${kind === 'edge' ? 'left out of DNS by' : 'at'} ${edges}`
     const period = `${times > 1 ? `${times} times in ` : ''}${periodText(lastAt - beganAt, 2)}`
     const end = state === 'open' ? 'so far' : `until ${timeText(lastAt)}`
-    const text = printableText(`${what} (${period} ${end}${state === 'lost' ? ' or later' : ''}${where})`)
+    const when = `${period} ${end}${state === 'lost' ? ' or later' : ''}`
+    const text = printableText(`${what} (${when}${kind === 'edge' ? '; all its sites' : ''}${where})`)
     return { at: beganAt, account: undefined, by: '(problem)', what: text }
   })
   return merge(changes, entries)
