@@ -119,7 +119,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
   return {
     ingress,
     requestLog,
-    onResponse: openTraffic(context, suffix, hosts),
+    ...openTraffic(context, suffix, hosts),
     onFailure,
   }
 }

@@ -67,7 +67,7 @@ async function counting(t: TestContext) {
   })
   const stack = new AsyncDisposableStack()
   t.after(() => stack.disposeAsync())
-  const onResponse = openTraffic({ link, stack }, 'inxt', table)
+  const { onResponse } = openTraffic({ link, stack }, 'inxt', table)
   const share = shareTraffic(network.group, store)
   const collect = () => share().then(() => reportAnswers())
   return { network, table, reports, visits, paths, answers, onResponse, collect }

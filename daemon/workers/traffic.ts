@@ -3,7 +3,6 @@
 import { withoutFault } from '../../base/fault.ts'
 import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
-import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import { type Payer, TrafficCounter, type TrafficReport } from '../../services/usage/traffic-counter.ts'
 import type { HostTable } from './host-table.ts'
@@ -32,7 +31,7 @@ export function openTraffic(
   { link, stack }: Pick<WorkerContext, 'link' | 'stack'>,
   suffix: string,
   hosts: Hosts,
-): OnResponse {
+) {
   const counter = new TrafficCounter({
     payerOf(text) {
       try {
@@ -47,7 +46,7 @@ export function openTraffic(
   link.handle(reportAll, () => counter.report())
   stack.use(setInterval(() => counter.report(detailedShare), intervalMs).unref())
   stack.defer(() => counter.report())
-  return counter.count
+  return { onResponse: counter.count, onTunnelBytes: counter.countBytes }
 }
 
 function payerOf(host: string, suffix: string, hosts: Hosts): Payer | undefined {

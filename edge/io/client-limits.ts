@@ -60,6 +60,8 @@ export interface ServerContext extends Budgets {
    * the network that limits count the client under, and the target without its query.
    */
   readonly onResponse?: OnResponse | undefined
+  /** Called for each part that a tunnel sends to its client, because a WebSocket may stay open for days. */
+  readonly onTunnelBytes?: ((host: string, path: string, bytes: number) => void) | undefined
   /** Called at most once for a request: at its server error, or when it has waited some seconds for a response. */
   readonly onFailure?: ((host: string) => void) | undefined
   readonly requestLog?: RequestLog | undefined
@@ -72,7 +74,15 @@ export interface ServerContext extends Budgets {
 export function createServerContext(
   parts: Pick<
     ServerContext,
-    'ingress' | 'limits' | 'clock' | 'log' | 'meter' | 'onResponse' | 'onFailure' | 'requestLog'
+    | 'ingress'
+    | 'limits'
+    | 'clock'
+    | 'log'
+    | 'meter'
+    | 'onResponse'
+    | 'onTunnelBytes'
+    | 'onFailure'
+    | 'requestLog'
   >,
   budgets: Budgets = ownBudgets(parts.limits),
 ): ServerContext {

@@ -117,6 +117,15 @@ export class Exchange {
     return this.#chunks
   }
 
+  /** Counts what a tunnel sends to the client. */
+  async *counted(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const path = withoutQuery(this.#request.target)
+    for await (const part of parts) {
+      this.#context.onTunnelBytes?.(this.#host, path, part.length)
+      yield part
+    }
+  }
+
   /** The response is sent or abandoned. Call exactly once. */
   end(): void {
     this.#chunks?.stop()
@@ -124,9 +133,7 @@ export class Exchange {
     if (this.#final === undefined || isProbeResponse(this.#final)) return
     this.#noteFailedPage(this.#final)
     if ((this.#trace.failedStatus ?? this.#final.status) >= 500 && this.#isCounted) this.#reportFailure()
-    const { target } = this.#request
-    const queryAt = target.indexOf('?')
-    const path = queryAt < 0 ? target : target.slice(0, queryAt)
+    const path = withoutQuery(this.#request.target)
     this.#context.onResponse?.(
       this.#host,
       this.#final,
@@ -319,6 +326,11 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
 function isForPage({ method, target, fields, body }: ReceivedRequest): boolean {
   if (method !== 'GET' || body !== noBody) return false
   return target === '/' || fieldValue(fields, 'sec-fetch-dest') === 'document'
+}
+
+function withoutQuery(target: string): string {
+  const queryAt = target.indexOf('?')
+  return queryAt < 0 ? target : target.slice(0, queryAt)
 }
 
 function hostOf(fields: readonly Field[]): string {

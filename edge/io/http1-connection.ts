@@ -299,8 +299,9 @@ export class Http1Connection implements Receiver, BatchedConnection {
           rejection(request.invalid.status, 'Invalid request', request.invalid.message),
         )
       if (this.#socket.isClosed) return
-      if (response.tunnel !== undefined && response.status === 101)
-        return await this.#runTunnel(response, response.tunnel)
+      const { tunnel } = response
+      if (tunnel !== undefined && response.status === 101)
+        return await this.#runTunnel(response, incoming => exchange.counted(tunnel(incoming)))
       isLast = this.#isLast(request, response)
       const isComplete = await this.#send(request, response, isLast)
       // The unread rest of a body would be parsed as the next request.

@@ -28,7 +28,7 @@ import { type SecureOptions, TlsAcceptor } from './tls/accept-tls.ts'
 
 export interface ServeOptions
   extends ListenAddress,
-    Pick<ServerContext, 'onResponse' | 'onFailure' | 'requestLog'> {
+    Pick<ServerContext, 'onResponse' | 'onTunnelBytes' | 'onFailure' | 'requestLog'> {
   readonly ingress: Handler
   readonly log: Log
   readonly meter: Meter
@@ -56,6 +56,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     meter,
     secure,
     onResponse,
+    onTunnelBytes,
     onFailure,
     requestLog,
     budgets,
@@ -63,7 +64,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   } = options
   const limits = { ...defaultLimits, ...options.limits }
   const context = createServerContext(
-    { ingress, log, meter, limits, clock, onResponse, onFailure, requestLog },
+    { ingress, log, meter, limits, clock, onResponse, onTunnelBytes, onFailure, requestLog },
     budgets,
   )
   const open = new OpenConnections(context)

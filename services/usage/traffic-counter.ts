@@ -182,12 +182,20 @@ export class TrafficCounter {
       this.#finish(this.#hosts.values().next().value!)
   }
 
+  /** Counts bytes that are in no response's body, such as those of a WebSocket. */
+  readonly countBytes = (host: string, path: string, bytes: number): void => {
+    const counts = this.#countsOf(host)
+    if (counts === undefined) return
+    counts.sums.bytes += bytes
+    this.#add(counts.details.sent, path.slice(0, pathLengthMax), bytes)
+  }
+
   /** Sends all sums, and the details of this share of the hosts, beginning with the oldest. */
   report(detailedShare = 1): void {
     let detailed = Math.ceil(this.#hosts.size * detailedShare)
     for (const counts of this.#hosts.values()) {
       if (detailed-- > 0) this.#finish(counts)
-      else if (counts.sums.requests + counts.sums.checks > 0) {
+      else if (counts.sums.requests + counts.sums.checks + counts.sums.bytes > 0) {
         this.#options.send({ ...counts.payer, host: counts.host, sums: counts.sums, details: undefined })
         counts.sums = noSums()
       }

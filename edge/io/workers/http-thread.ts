@@ -22,7 +22,10 @@ import {
 } from './thread-protocol.ts'
 import { ping } from './watch-thread.ts'
 
-export type Pipeline = Pick<ServeOptions, 'ingress' | 'onResponse' | 'onFailure' | 'requestLog'>
+export type Pipeline = Pick<
+  ServeOptions,
+  'ingress' | 'onResponse' | 'onTunnelBytes' | 'onFailure' | 'requestLog'
+>
 
 export class HttpThread {
   readonly #link = new Link(parentPort!)
@@ -74,7 +77,7 @@ export class HttpThread {
 
   async #open(
     { server, shared, isSecure, ...options }: ListenRequest,
-    { ingress, onResponse, onFailure, requestLog }: Pipeline,
+    { ingress, onResponse, onTunnelBytes, onFailure, requestLog }: Pipeline,
   ): Promise<HttpServer> {
     const { link, log, meter } = this.context
     const certificates = isSecure && new ThreadCertificates(link, server)
@@ -84,6 +87,7 @@ export class HttpThread {
       meter,
       ingress,
       requestLog,
+      onTunnelBytes,
       onFailure,
       budgets:
         shared && openSharedLimits(shared, await (this.#counts ??= openCounts(link, 'http')), options.limits),

@@ -14,7 +14,7 @@ import type { Work } from '../../../base/work-in-steps.ts'
 export const usageUnits = {
   traffic: {
     requests: 'responses of the site, errors included',
-    bytes: 'bytes of bodies that were sent to visitors',
+    bytes: 'bytes of bodies and WebSockets that were sent to visitors',
     'edge-bytes': 'bytes of bodies that were sent to other edges, as their shield or home edge',
     checks: 'those of `requests` that have the User-Agent of a check of INXT; statistics leave them out',
     'check-bytes': 'their part of `bytes`',
