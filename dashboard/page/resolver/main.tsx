@@ -6,6 +6,7 @@ import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { Message, Problem } from '../controls/states.tsx'
 import { Toasts } from '../controls/toasts.tsx'
 import { useAnswer } from '../use-polling.tsx'
+import { readSession, takeSessionOfOtherTab } from '../wallet/session.ts'
 import { Clients } from './clients.tsx'
 import { Family } from './family.tsx'
 import { Forwarders } from './forwarders.tsx'
@@ -41,10 +42,15 @@ function ResolverPage() {
     addEventListener('hashchange', changed)
     return () => removeEventListener('hashchange', changed)
   }, [])
+  const refresh = (): void => setRound(before => before + 1)
+  useEffect(() => {
+    if (readSession().token === undefined)
+      void takeSessionOfOtherTab().then(() => readSession().token && refresh())
+  }, [])
   const isOpen = page === '#overview' || status?.access.isAdmitted
   const Content = isOpen ? pages[page][1] : SignIn
   return (
-    <PageContext value={status && { status, round, refresh: () => setRound(before => before + 1) }}>
+    <PageContext value={status && { status, round, refresh }}>
       <header>
         <h1>
           <img src="/icon.svg" alt="" width="28" height="28" />

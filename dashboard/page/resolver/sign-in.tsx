@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks'
 import { Problem } from '../controls/states.tsx'
 import { toast } from '../controls/toasts.tsx'
-import { keepSession, readSession } from '../wallet/session.ts'
+import { endSessions, keepSession, readSession } from '../wallet/session.ts'
 import { onForm, useChange, usePage } from './page-state.tsx'
 
 export function SignIn() {
@@ -11,7 +11,7 @@ export function SignIn() {
   const change = useChange()
   const signIn = onForm(async field => {
     const answer = await change.run<{ token: string }>('/sign-in', { password: field('password') })
-    if (answer !== undefined) keepSession({ token: answer.token })
+    if (answer !== undefined) keepSession({ token: answer.token, source: 'password' })
     refresh()
   })
   return (
@@ -45,7 +45,7 @@ export function SignOut() {
   if (!isAdmitted) return <a href="#queries">Sign in</a>
   if (readSession().token === undefined) return null
   return (
-    <button type="button" onClick={() => change.run('/sign-out').then(() => keepSession({}))}>
+    <button type="button" onClick={() => change.run('/sign-out').then(endSessions)}>
       Sign out
     </button>
   )
@@ -63,7 +63,7 @@ export function PasswordForm() {
     const isChanged = (await change.run('/password', body)) !== undefined
     // The new password applies to this page too.
     const answer = isChanged ? await change.run<{ token: string }>('/sign-in', body) : undefined
-    if (answer !== undefined) keepSession({ token: answer.token })
+    if (answer !== undefined) keepSession({ token: answer.token, source: 'password' })
     // This form is gone while the old session has ended.
     if (isChanged) toast('The password is set.')
     refresh()

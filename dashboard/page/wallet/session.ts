@@ -8,7 +8,7 @@ export interface Pass {
 }
 
 export interface Session extends Pass {
-  /** `local`, `member`, `file`, or the `rdns` of a wallet in the browser. */
+  /** `local`, `member`, `file`, `password` at the resolver, or the `rdns` of a wallet in the browser. */
   readonly source?: string | undefined
   /** The member's key. No request contains it. */
   readonly key?: string | undefined
