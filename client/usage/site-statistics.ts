@@ -25,7 +25,7 @@ import { type ResponseTimes, responseTimesOf } from './response-times.ts'
 export interface Traffic {
   /** Requests except INXT's own checks. */
   readonly requests: number
-  /** Response body bytes. */
+  /** Bytes of response bodies, and those that WebSockets sent to visitors. */
   readonly bytes: number
   /** Requests served without another edge or an origin, except blocked ones. */
   readonly cacheHits: number
@@ -195,7 +195,7 @@ export async function statisticsOfSites(
   )
 }
 
-function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<string> {
+export function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<string> {
   return signedGrant(wallet, { name, root: statisticsRoot, untilAt: now + grantMs, holder })
 }
 

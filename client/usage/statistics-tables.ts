@@ -3,6 +3,7 @@
 import { sizeText } from '../../base/bytes.ts'
 import type { ResponseTimes } from './response-times.ts'
 import type { SiteStatistics } from './site-statistics.ts'
+import type { SiteTraffic } from './traffic-ranking.ts'
 
 export type StatisticsTable = readonly [title: string, heads: string[], rows: string[][], note?: string]
 
@@ -41,7 +42,7 @@ export function causeTables(site: SiteStatistics, pathsMax: number): StatisticsT
 }
 
 /** Adds up the edges of each name, and puts the largest sum first. */
-function ranked(groups: Iterable<readonly [string, SiteStatistics['edges']]>) {
+function ranked(groups: Iterable<readonly [string, SiteTraffic['edges']]>) {
   return Array.from(groups, ([name, edges]) => {
     const sumOf = (key: 'bytes' | 'edgeBytes'): number => edges.reduce((sum, edge) => sum + edge[key], 0)
     const cells = [name, sizeText(sumOf('bytes')), sizeText(sumOf('edgeBytes'))]
@@ -49,7 +50,7 @@ function ranked(groups: Iterable<readonly [string, SiteStatistics['edges']]>) {
   }).sort((a, b) => b.sum - a.sum)
 }
 
-export function serverTable(sites: readonly SiteStatistics[]): StatisticsTable {
+export function serverTable(sites: readonly Pick<SiteTraffic, 'edges'>[]): StatisticsTable {
   const edges = sites.flatMap(site => site.edges)
   const rows = ranked(Map.groupBy(edges, ({ address }) => address)).map(({ cells, sum, link }) => {
     if (link === undefined) return [...cells, '–', '–', '–']
@@ -60,10 +61,10 @@ export function serverTable(sites: readonly SiteStatistics[]): StatisticsTable {
   return ['Traffic by server', heads, rows, serverNote]
 }
 
-export function siteTable(sites: readonly SiteStatistics[]): StatisticsTable {
+export function siteTable(sites: readonly SiteTraffic[]): StatisticsTable {
   const rows = ranked(sites.map(({ name, edges }) => [name, edges])).map(({ name, cells }) => {
-    const { bytesByPath, waitedMsByPath } = sites.find(site => site.name === name)!.details!
-    return [...cells, ...[bytesByPath, waitedMsByPath].map(paths => Object.keys(paths)[0] ?? '–')]
+    const { largestPath = '–', slowestPath = '–' } = sites.find(site => site.name === name)!
+    return [...cells, largestPath, slowestPath]
   })
   return ['Traffic by site', ['site', 'to visitors', 'to edges', 'most traffic', 'slowest'], rows]
 }

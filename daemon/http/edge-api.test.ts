@@ -113,7 +113,12 @@ function openEdge(
       edge.at += statusMs
       return { names: ++edge.statusReads } as EdgeStatus
     },
-    usage: { read: () => assert.fail('nobody asks'), days: () => [], readVisitors: () => undefined },
+    usage: {
+      read: () => assert.fail('nobody asks'),
+      days: () => [],
+      readVisitors: () => undefined,
+      *readInSteps() {},
+    },
     trafficDetails: { read: () => assert.fail('nobody asks'), days: () => [], *readInSteps() {} },
     functionLog: () => assert.fail('nobody asks'),
     isPublic: async () => true,

@@ -12,6 +12,7 @@ import { publicStatus, statusInView, unauthenticatedStatus } from '../../service
 import type { SeesDetails } from '../../services/monitoring/status-secret.ts'
 import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'
 import { createUploadRoutes, type UploadsOptions } from '../../services/publish/upload-routes.ts'
+import { createTrafficRoute } from '../../services/usage/traffic-route.ts'
 import { createUsageRoute, type UsageRouteOptions } from '../../services/usage/usage-route.ts'
 import { createVisitsRoutes, type VisitsOptions } from '../../services/usage/visits-routes.ts'
 import { listedBlocksRoute } from './block-batch-route.ts'
@@ -59,6 +60,7 @@ export function createRoutes(options: RoutesOptions): Routes {
     ...listedBlocksRoute(options.blocks),
     ...createUploadRoutes(options, granted),
     ...createUsageRoute(options, granted),
+    ...createTrafficRoute(options, granted),
     ...createVisitsRoutes({ ...options, ...options.visits }, granted),
     ...createLogRoute(options, granted),
     ...createSignInTestRoute(options, granted),

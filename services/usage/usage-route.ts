@@ -14,7 +14,7 @@ import type { UsageStore } from './io/usage-store.ts'
 
 export interface UsageRouteOptions {
   readonly access: Pick<SiteAccess, 'require'>
-  readonly usage: UsageReader & Pick<UsageStore, 'readVisitors'>
+  readonly usage: UsageReader & Pick<UsageStore, 'readVisitors' | 'readInSteps'>
   readonly trafficDetails: UsageReader & Pick<UsageStore, 'readInSteps'>
   readonly now: () => number
   /** Resolves when the workers have reported what they have counted. */

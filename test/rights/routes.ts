@@ -34,7 +34,7 @@ export const administratorPaths: Readonly<Record<string, string>> = {
 export const otherPaths = {
   'the answer depends on the key': paths(`
     /inxt/chain/rpc /inxt/chain/sync /inxt/status /inxt/condition /inxt/activity /inxt/keys/uses /inxt/health
-    /inxt/queries /inxt/queries/details`),
+    /inxt/queries /inxt/queries/details /inxt/traffic`),
   'only for edges': paths('/inxt/blocks /inxt/chain/take-over /inxt/chain/repair'),
   'only for partners': paths(`
     /inxt/partner/accept /inxt/partner/key /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>

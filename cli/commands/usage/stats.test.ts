@@ -6,8 +6,10 @@ import { Wallet } from 'ethers'
 import * as v from 'valibot'
 import { isFault } from '../../../base/fault.ts'
 import { silentLog } from '../../../base/io/log.ts'
+import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { siteStatistics } from '../../../client/usage/site-statistics.ts'
+import { askForRanking } from '../../../client/usage/traffic-ranking.ts'
 import type { Content, Routes } from '../../../edge/dependencies.ts'
 import { createIngress } from '../../../edge/ingress.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
@@ -17,6 +19,8 @@ import { accessFor } from '../../../services/access/io/testing-access.ts'
 import type { UsageResponse } from '../../../services/publish/api/publisher.ts'
 import { publisherApi } from '../../../services/publish/api/publisher.ts'
 import type { Usage } from '../../../services/usage/api/usage.ts'
+import { openUsageStore } from '../../../services/usage/io/usage-store.ts'
+import { createTrafficRoute } from '../../../services/usage/traffic-route.ts'
 import { createUsageRoute, type UsageRouteOptions } from '../../../services/usage/usage-route.ts'
 import { createTerminal } from '../../terminal.ts'
 import { printCountries } from './stats.ts'
@@ -30,6 +34,7 @@ const sum = (unit: string, amount: number): Usage => ({ service: 'traffic', site
 
 const usage: UsageRouteOptions['usage'] = {
   readVisitors: () => undefined,
+  *readInSteps() {},
   days: () => ['2026-11-01', '2026-12-21', '2026-12-23'],
   read(day, site) {
     assert.equal(site, 'mysite')
@@ -139,6 +144,52 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible|the response of/)
   const refused = siteStatistics({ ...request, wallet: signing(stranger), edges: edges.slice(0, 1) })
   await assert.rejects(refused, error => isFault(error, 'access/denied'))
+})
+
+test('the ranking costs one request at each edge, however many sites there are', async t => {
+  await using stack = new AsyncDisposableStack()
+  const { path: folder } = stack.use(await temporaryFolder('inxt-ranking-'))
+  const open = async (file: string) =>
+    stack.adopt(
+      await openUsageStore({ folder, file, log: silentLog, meter: createMeter(), now: () => now }),
+      store => store.close(),
+    )
+  const [usage, trafficDetails] = [await open('usage.sqlite'), await open('traffic.sqlite')]
+  const names = Array.from({ length: 300 }, (_, i) => `site${i}`)
+  for (const [i, site] of names.entries()) {
+    for (const [unit, amount] of Object.entries({ bytes: 10 + i, 'check-bytes': 10, 'edge-bytes': 7 }))
+      usage.add({ ...sum(unit, amount), site })
+    for (const [unit, amount] of Object.entries({ 'sent /a': 1, 'sent /film': 9, 'slow /search': 4 }))
+      trafficDetails.add({ ...sum(unit, amount), site })
+  }
+  const records = { read: async () => 'statistics', version: async () => '' }
+  const access = accessFor(label => (label === 'foreign' ? [stranger] : [owner, stranger]), { records })
+  const options = { access, usage, trafficDetails, now: () => now }
+  const [path, route] = Object.entries(
+    createTrafficRoute(options, createGrantCheck(options, { countSignature() {} })),
+  )[0]!
+  const holder = { network: access.network, key: 'channel' }
+  let requests = 0
+  const counting: Routes = {
+    [path]: {
+      ...route,
+      answer(request) {
+        requests++
+        return route.answer({ ...request, peer: holder.key })
+      },
+    },
+  }
+  // An edge of release 0.9.0 lacks the route.
+  const edges = await Promise.all([counting, counting, honest].map(routes => openEdge(t, routes)))
+  const request = { wallet: signing(owner), holder, edges, days: 3, now }
+  const { sites, missingEdges } = await askForRanking(request, names)
+  assert.deepEqual([requests, sites.length, missingEdges.length], [2, 300, 1])
+  const edge = { address, bytes: 299, edgeBytes: 7 }
+  const last = { name: 'site299', edges: [edge, edge], largestPath: '/film', slowestPath: '/search' }
+  assert.deepEqual(sites.at(-1), last)
+  const withoutLogs = await askForRanking({ ...request, wallet: signing(stranger) }, ['site299'])
+  assert.deepEqual(withoutLogs.sites, [{ ...last, largestPath: undefined, slowestPath: undefined }])
+  await assert.rejects(askForRanking(request, ['site1', 'foreign']), error => isFault(error, 'access/denied'))
 })
 
 test('advises placement if functions mostly wait for a distant store, until the site has it', async t => {

@@ -20,6 +20,7 @@ import {
   serverTable,
   siteTable,
 } from '../../../client/usage/statistics-tables.ts'
+import { rankTraffic } from '../../../client/usage/traffic-ranking.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../../terminal.ts'
@@ -35,17 +36,13 @@ export async function stats(
 ): Promise<void> {
   const { days, details } = options
   requireDays(days, statisticsDaysMax, '--days')
-  const isOverview = typed.length === 0 && (await readProject()).name === undefined
-  const named = isOverview ? [] : await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
+  if (typed.length === 0 && (await readProject()).name === undefined) return printRanking(options)
+  const sites = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
   const request = await requestFor(options)
-  const own = isOverview ? (await listSites(request)).filter(({ expiresAt }) => expiresAt > Date.now()) : []
-  const sites = [...named, ...own.map(({ name }) => name)]
   const all = await readStatistics({ ...request, sites, days, details: details || !options.json })
-  const isOne = named.length === 1
+  const isOne = sites.length === 1
   if (options.json) return printJson(isOne ? all[0]! : all)
   const terminal = createTerminal()
-  if (all.length === 0) return terminal.line('You have no sites yet.')
-  if (isOverview) return printTables(terminal, [siteTable(all), serverTable(all)])
   for (const found of all) {
     if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
     print(terminal, found, details)
@@ -53,6 +50,16 @@ export async function stats(
   }
   const counts = all.flatMap(found => found.days.flatMap(({ countries }) => Object.keys(countries)))
   if (counts.length > 0) await printCountrySource(request.network)
+}
+
+async function printRanking(options: AccountOptions & { json: boolean; days: number }): Promise<void> {
+  const request = await requestFor(options)
+  const own = (await listSites(request)).filter(({ expiresAt }) => expiresAt > Date.now())
+  const ranking = await rankTraffic({ ...request, sites: own.map(({ name }) => name), days: options.days })
+  if (options.json) return printJson(ranking)
+  const terminal = createTerminal()
+  if (own.length === 0) return terminal.line('You have no sites yet.')
+  printTables(terminal, [siteTable(ranking.sites), serverTable(ranking.sites)])
 }
 
 function printTables(terminal: Terminal, tables: readonly StatisticsTable[]): void {

@@ -92,16 +92,16 @@ function pointsOf(statistics: SiteStatistics) {
   return { step: 'hour' as const, points: shown.map(at => hours.get(at) ?? { at, requests: 0, errors: 0 }) }
 }
 
+const missingTexts = ({ missingEdges }: Pick<SiteStatistics, 'missingEdges'>): string[] =>
+  missingEdges.map(({ address, why }) => `The figures of ${address} are missing: ${why}`)
+
 export function TrafficSummary({ statistics }: { readonly statistics: SiteStatistics }) {
   const sum = (key: keyof Sums): number => sumOf(statistics, key)
   const admitted = sum('requests') - sum('blocked')
   const { step, points } = pointsOf(statistics)
-  const missing = statistics.missingEdges.map(
-    ({ address, why }) => `The figures of ${address} are missing: ${why}`,
-  )
   return (
     <>
-      <Warnings texts={[...missing, ...statistics.notes]} />
+      <Warnings texts={[...missingTexts(statistics), ...statistics.notes]} />
       {sum('requests') === 0 ? (
         <Empty title="No requests in this period">
           <p>Open the site, and its first figures appear here.</p>
@@ -141,14 +141,18 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
   )
 }
 
-/** Reads the details only on demand, because they are large. */
+/** Reads only on demand, because each edge sums up all sites. */
 export function TrafficRanking({ days }: { readonly days: number }) {
   const [isOpen, setOpen] = useState(false)
-  const input = isOpen ? { days, details: true } : undefined
-  const ranking = useOperation('site.statistics', input, { signs: true })
+  const ranking = useOperation('site.rankTraffic', isOpen ? { days } : undefined, { signs: true })
   return isOpen ? (
     <Read of={ranking} what="traffic">
-      {all => <Tables tables={[siteTable(all), serverTable(all)]} />}
+      {found => (
+        <>
+          <Warnings texts={missingTexts(found)} />
+          <Tables tables={[siteTable(found.sites), serverTable(found.sites)]} />
+        </>
+      )}
     </Read>
   ) : (
     <button type="button" onClick={() => setOpen(true)}>

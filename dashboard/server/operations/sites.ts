@@ -22,6 +22,7 @@ import { readLiveText } from '../../../client/publish/read-live-version.ts'
 import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'
 import { followLogs, followRequests, readLogs } from '../../../client/request-log/site-logs.ts'
 import { readStatistics, statisticsDaysMax } from '../../../client/usage/site-statistics.ts'
+import { rankTraffic } from '../../../client/usage/traffic-ranking.ts'
 import { policyBytesMax, policyFile } from '../../../resolver/selection/edge-policy.ts'
 import { AccountSites } from '../../overviews/site-pages.ts'
 import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
@@ -73,9 +74,13 @@ function countedSites(request: OperationContext['request']): Promise<string[]> {
 
 export const siteOperations = {
   'site.statistics': operation({
-    input: { sites: v.optional(listOf(site)), days: whole(1, statisticsDaysMax), details: flag },
+    input: { sites: listOf(site), days: whole(1, statisticsDaysMax), details: flag },
+    run: (input, { request }) => readStatistics({ ...input, ...request }),
+  }),
+  'site.rankTraffic': operation({
+    input: { days: whole(1, statisticsDaysMax) },
     run: async (input, { request }) =>
-      readStatistics({ ...input, ...request, sites: input.sites ?? (await countedSites(request)) }),
+      rankTraffic({ ...input, ...request, sites: await countedSites(request) }),
   }),
   'site.readOutput': operation({
     input: { site },

@@ -28,6 +28,13 @@ export type TriedPage = Infer<typeof triedPage>
 
 const degrees = (max: number) => v.pipe(v.number(), v.minValue(-max), v.maxValue(max))
 
+const link = about(
+  v.optional(
+    v.object({ bytes: nonNegative, monthBytes: nonNegative, allowanceBytes: v.optional(nonNegative) }),
+  ),
+  'What the network interface sent in these days and this month, for members who see all sites.',
+)
+
 const forPublishers = { caller: 'publisher', action: 'publish', refusal: 'publish/refused' } as const
 const forUploaders = { ...forPublishers, action: 'publish-previews' } as const
 
@@ -218,16 +225,31 @@ export const publisherApi = defineRoutes({
         v.optional(recordOf(v.string(), nonNegative)),
         'The median round trip to each measured country of `usage`, over all sites.',
       ),
-      link: about(
-        v.optional(
-          v.object({ bytes: nonNegative, monthBytes: nonNegative, allowanceBytes: v.optional(nonNegative) }),
-        ),
-        'What the network interface sent in these days and this month, for members who see all sites.',
-      ),
+      link,
       place: about(
         v.optional(v.object({ latitude: degrees(90), longitude: degrees(180) })),
         'The place of the edge, if it is known.',
       ),
+    }),
+  },
+  traffic: {
+    method: 'POST',
+    path: '/inxt/traffic',
+    summary:
+      'Returns the bytes that this edge sent for each site. The caller needs the statistics of all of them.',
+    caller: 'member',
+    rate: { perS: 1, burst: 30 },
+    bytesMax: 1024 * 1024,
+    body: v.object({
+      names: v.pipe(v.array(v.string()), v.minLength(1)),
+      days: v.pipe(wholeNumber, v.minValue(1), v.maxValue(400)),
+    }),
+    response: v.object({
+      sites: about(
+        recordOf(v.string(), v.array(v.tuple([v.string(), nonNegative]))),
+        'Sums by unit: bytes, and the top paths if the signer may read the request log.',
+      ),
+      link,
     }),
   },
   logs: {
