@@ -69,6 +69,7 @@ for (const count of [1, 3])
         'certificates.authority=local',
         `http.tlsPort=${tlsPort}`,
         'origin.privateNetworks=127.0.0.1/32',
+        'origin.ports=1024-65535',
       ]
       if (count === 1) settings.push('hosting.run=on')
       network = await startTeamNetwork(count, stack, Array(count).fill(settings))
@@ -192,6 +193,73 @@ for (const count of [1, 3])
       await rows.getByText('Not scheduled').waitFor()
       await rows.getByText('Down', { exact: true }).waitFor({ state: 'detached' })
     })
+
+    if (count > 1)
+      test('with an edge down, the pages of a site name it, and it gets their changes when it is back', async t => {
+        let responses = 0
+        const origin = createHttpServer((_, response) =>
+          response.setHeader('Cache-Control', 'max-age=600').end(`${++responses}`),
+        )
+        await once(origin.listen(0, '127.0.0.1'), 'listening')
+        t.after(() => origin.close().closeAllConnections())
+        await visit(page, 'sites/_new')
+        const Server = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`
+        await confirm(page, 'Connect a server', { 'Name of the site': 'blog', Server }, 'Connect')
+        await page.getByRole('link', { name: 'blog' }).click()
+        const get = (edge: TeamEdge, path: string) => fetchSite(edge, 'blog.cdn.test', path)
+        for (const edge of network.edges)
+          await until(
+            'the site is served',
+            60_000,
+            async () => (await get(edge, '/news')).status === 200 || undefined,
+          )
+        const down = network.edges.findLast(edge => !hasDashboard(edge))!
+        serving = network.edges.filter(edge => edge !== down)
+        await network.kill(down)
+        const notice = (text: RegExp) => page.getByText(text).filter({ hasText: down.address }).waitFor()
+
+        const purgedResponses = responses
+        await confirm(page, 'Purge everything', {}, 'Purge')
+        await page.getByText('Purged at 2 edges.').waitFor()
+        await notice(/catch up when they are back/)
+        await click('Close')
+
+        await visit(page, 'sites/blog/rules')
+        await notice(/may have other rules/)
+        await click('Add a rule')
+        await page.getByRole('dialog').getByLabel('Action').selectOption('block')
+        await page.getByRole('dialog').getByLabel('Paths', { exact: true }).fill('/staff')
+        await click('Add the rule')
+        await page.getByRole('alert').filter({ hasText: 'Only 2 of 3 edges confirmed' }).waitFor()
+        await page.keyboard.press('Escape')
+        await page.getByRole('row', { name: /^Block: path \/staff/ }).waitFor()
+        for (const edge of serving) assert.equal((await get(edge, '/staff')).status, 403)
+
+        await visit(page, 'sites/blog/secrets')
+        await confirm(page, 'Add a secret', { Name: 'API_KEY', Value: 'hush' }, 'Save')
+        await page.getByRole('cell', { name: 'API_KEY' }).waitFor()
+
+        await visit(page, 'sites/blog/logs')
+        await page.getByLabel('Status').fill('403')
+        await click('Search')
+        await page.getByRole('heading', { name: '2 requests', exact: true }).waitFor()
+        await notice(/./)
+        await visit(page, 'sites/blog/traffic')
+        await notice(/are missing/)
+        await visit(page, 'sites')
+        await click('Rank all sites by their traffic in 14 days')
+        await page.getByRole('row', { name: /^blog [1-9]/ }).waitFor()
+        await notice(/are missing/)
+
+        await network.restart(down)
+        serving = network.edges
+        await until(
+          'the rule arrives',
+          60_000,
+          async () => (await get(down, '/staff')).status === 403 || undefined,
+        )
+        for (const edge of serving) assert.ok(Number(`${(await get(edge, '/news')).body}`) > purgedResponses)
+      })
 
     test('the colleague signs in another day, and in another browser with the key file', async () => {
       await page.close()
