@@ -29,6 +29,7 @@ interface SiteCounts extends Readonly<Record<(typeof plainKinds)[number], Freque
   /** The keys begin with the host. */
   readonly worked: Pages
   errors: number
+  hasNews: boolean
 }
 
 type IsOwnHost = (site: string, host: string) => boolean
@@ -55,7 +56,8 @@ export class TrafficDetails {
     const counts = this.#countsOf(site)
     const { statuses, results } = counts
     // This fixes the owner for whom the requests count, in case the name is sold before the next report.
-    if (statuses.size === 0) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
+    if (!counts.hasNews) this.#usage.add({ service: 'traffic', site, unit: 'requests', amount: 0 })
+    counts.hasNews = true
     for (const [status, count] of details.statuses) addCount(statuses, status, count)
     for (const [result, count] of details.results) addCount(results, result, count)
     counts.errors += details.errors
@@ -93,6 +95,7 @@ export class TrafficDetails {
         worked: paths(),
         referrer: new FrequentKeys(this.#referrerSpace),
         errors: 0,
+        hasNews: false,
       }
       this.#sites.set(site, counts)
     }
@@ -106,7 +109,7 @@ export class TrafficDetails {
     for (const site of [...this.#sites.keys()]) {
       const counts = this.#sites.get(site)
       if (counts === undefined) continue
-      if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
+      if (counts.hasNews) this.#reportSite(site, counts, hours % 24)
       if (isNewDay) {
         this.#sites.delete(site)
         for (const kind of [...plainKinds, 'worked'] as const) counts[kind].clear()
@@ -128,6 +131,7 @@ export class TrafficDetails {
     counts.waits.clear()
     if (counts.errors > 0) add(`hour-errors ${hour}`, counts.errors)
     counts.errors = 0
+    counts.hasNews = false
     for (const [result, requests] of counts.results) add(`result ${result}`, requests)
     counts.statuses.clear()
     counts.results.clear()

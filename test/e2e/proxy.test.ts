@@ -456,6 +456,30 @@ describe('a site that is nothing but its origin', () => {
     assert.match((await run(...search, '--edge', '192.0.2.1')).stderr, /not the address of an edge/)
   })
 
+  test('has the traffic of an open WebSocket in its statistics', async t => {
+    const sent = Buffer.alloc(2 * 2 ** 20)
+    const app = createServer((_, to) => to.end()).on('upgrade', (_, socket) => {
+      t.after(() => socket.destroy())
+      socket
+        .on('error', () => {})
+        .write('HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n')
+      socket.write(sent)
+    })
+    t.after(() => app.close().closeAllConnections())
+    await once(app.listen(0, '127.0.0.1'), 'listening')
+    await json('proxy', 'chat', `http://127.0.0.1:${(app.address() as AddressInfo).port}`)
+    const { address: host, httpPort: port } = shared.network.edges[0]!
+    const headers = { host: 'chat.inxt', connection: 'Upgrade', upgrade: 'websocket' }
+    const upgrade = get({ host, port, path: '/room', headers })
+    const [, socket] = await once(upgrade, 'upgrade', { signal: AbortSignal.timeout(60_000) })
+    t.after(() => socket.destroy())
+    socket.on('error', () => {}).resume()
+    await until('the bytes are counted', 60_000, async () => {
+      const { details }: SiteStatistics = await json('stats', 'chat', '--details')
+      return details!.bytesByPath['/room'] === sent.length || undefined
+    })
+  })
+
   test('gets plain headers through a tunnel to a Unix socket, where a form waits for a restart', async t => {
     const path = join(shared.folder, 'app.sock')
     const app = createServer((from, to) => {
