@@ -111,6 +111,15 @@ describe('homes', () => {
     assert.ok(Math.max(...all.requested.values()) <= replicas - 1, `${Math.max(...all.requested.values())}`)
   })
 
+  test('a responsible edge searches only once for a block that nobody has', async () => {
+    const get = () => Promise.reject(new Fault('content/missing', 'lost'))
+    const all = createNetwork({ ...(await buildFixture(bytes)), get }, replicas)
+    const { blocks } = all.edges.get(all.responsible[1]!)!
+    await assert.rejects(blocks.get(all.root, { root: all.root }), { code: 'content/missing' })
+    // Two rounds of this edge, and two of the one before it.
+    assert.deepEqual([...all.requested.values()], [4])
+  })
+
   test('edges that disagree about responsibility cause no loops', async () => {
     // Each edge considers all others responsible before itself.
     const circle = (self: string, all: readonly string[]) => [...all.filter(id => id !== self), self]

@@ -102,6 +102,8 @@ export class BlockFetcher {
     const hedgeMs = (id: string): number =>
       factor * Math.max(this.#stats.hedgeMs(id), isBulk ? bulkHedgeMsMin : 0)
     let isCommon = false
+    /** Edges that have searched in vain. Each further search would repeat all their rounds within one of ours. */
+    const lacking = new Set<string>()
     return run(createProviderFailover({ ...this.#options, hedgeMs, timeoutMs: factor * timeoutMs }), {
       clock,
       signal,
@@ -112,11 +114,12 @@ export class BlockFetcher {
         const responsible =
           isCommon || !queriesResponsible ? [] : (providers.responsible?.(formatCid(root)) ?? [])
         const usable = responsible.filter(({ id }) => this.#stats.isUsable(id, clock.now()))
-        return [...usable.map(edge => ({ ...edge, fetches: true })), ...found.ordered]
+        return [...usable.map(edge => ({ ...edge, fetches: !lacking.has(edge.id) })), ...found.ordered]
       },
       request: async (provider, stop) => {
         const wanted = { cid, root, bytesMax: blockBytesMax, signal: stop }
         const result = await this.#request(provider, wanted, isOnPath)
+        if (result === 'missing' && provider.fetches) lacking.add(provider.id)
         return typeof result === 'string' ? result : { ...result, from: provider.id, isCommon }
       },
     })
