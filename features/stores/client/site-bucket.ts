@@ -5,7 +5,9 @@ import type { ResponseOf } from '../../../base/api/route.ts'
 import { concatBytes, utf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { callEdge, type EdgeCall } from '../../../base/io/edge-client.ts'
+import { parse } from '../../../base/schema.ts'
 import { askInTurn } from '../../../client/edges/ask-in-turn.ts'
+import { bucketName } from '../../../edge/sites/link-options.ts'
 import { type ObjectMetadata, objectsApi, putBytesMax } from '../api/objects.ts'
 import type { ValueAccess } from './site-values.ts'
 
@@ -22,7 +24,7 @@ export class SiteBucket {
 
   constructor(access: ValueAccess, bucket: string, isPreview = false) {
     this.#access = access
-    this.#bucket = { bucket, isPreview }
+    this.#bucket = { bucket: parse(bucketName, bucket, 'input/invalid', 'the name of a bucket'), isPreview }
   }
 
   list(range: { prefix: string; after: string; countMax: number }): Promise<ListedObjects> {
