@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { before, test } from 'node:test'
@@ -72,11 +72,12 @@ test('a private edge that proves names loads neither the EVM, nor ethers, nor th
     'cli/commands/edge/edge.ts',
     'services/chain/io/built-in-chain.ts',
     'registry-contract/proofs/trie-library.ts',
+    ...globSync('features/*/{edge,service/io/open-feature}.ts', { cwd: root }),
   ].map(source => join(root, source))
   const first = reachableFrom(['cli/main.js'], allImportsOf).filter(({ moduleIds }) =>
     moduleIds.some(id => sources.includes(id)),
   )
-  assert.equal(first.length, sources.length)
+  assert.ok(sources.every(source => first.some(({ moduleIds }) => moduleIds.includes(source))))
   const modules = reachableFrom(first.map(({ fileName }) => fileName)).flatMap(({ moduleIds }) => moduleIds)
   assert.deepEqual(
     modules.filter(id => /@ethereumjs\/evm\/|\/ethers\/lib|publication-session/.test(id)),

@@ -3,6 +3,7 @@
 //
 // Every use of a module is also a use of its imports, so these chunks cannot import each other in a cycle.
 
+import { globSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ChunkingContext, CodeSplittingGroup } from 'rolldown'
 
@@ -24,18 +25,20 @@ export const everydayCommands = {
   records: [...connecting, 'cli/commands/domains/records.ts'],
   rule: [...connecting, 'cli/commands/rules/rule.ts'],
 }
+// Test inputs: cli/main.ts features
+const pathOf = (source: string): string => join(import.meta.dirname, '..', source)
+
+/** A module that no use names goes into the chunk of a command that needs it, which an edge would then load whole. */
+const featuresOfEdges = globSync('features/*/{edge,service/io/open-feature}.ts', { cwd: pathOf('') })
 /** Uses that share modules with these commands, and must not load the rest of their code. */
 const otherUses = {
   help: [entry, 'cli/program.ts'],
-  edge: [entry, 'cli/commands/edge/edge.ts', 'services/chain/io/built-in-chain.ts'],
+  edge: [entry, 'cli/commands/edge/edge.ts', 'services/chain/io/built-in-chain.ts', ...featuresOfEdges],
   resolver: [entry, 'cli/commands/resolver/resolver.ts'],
 }
 
 /** An index of ethers leads to ENS and to typed data, which none of these uses needs. */
 const unused = /ethers.lib\.esm.hash.(?!index|id\.)/
-
-// Test inputs: cli/main.ts
-const pathOf = (source: string): string => join(import.meta.dirname, '..', source)
 
 export function commandChunks(): CodeSplittingGroup {
   let usesByModule: Map<string, string[]> | undefined
