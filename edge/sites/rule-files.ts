@@ -104,7 +104,8 @@ function textOf(bytes: Uint8Array, max: number): string | LineError {
 
 /** Parsed rules need about ten times the memory of their text. */
 const textBytesMax = 4 * 1024 * 1024
-const sitesMax = 10_000
+/** Bounds the number of sites to 10,000. */
+const siteBytesMin = textBytesMax / 10_000
 
 /** The result differs for each owner of the name, so that a buyer gets nothing from a cache. */
 export type ProtectedRootOf = (label: string, root: string) => string
@@ -129,7 +130,7 @@ export function createRuleCache(
   onErrors: (root: string, errors: readonly RuleError[]) => void = () => {},
   protectedRootOf?: ProtectedRootOf,
 ): RuleCache {
-  const parsed = new LRUCache<string, SiteRules>({ max: sitesMax, maxSize: textBytesMax })
+  const parsed = new LRUCache<string, SiteRules>({ maxSize: textBytesMax })
   const loads = createSingleFlight<SiteRules>()
   const fileOf = async (
     root: string,
@@ -151,7 +152,7 @@ export function createRuleCache(
     const rules = isProtected ? { ...found, filesRoot: root } : found
     if (errors.length > 0) onErrors(root, errors)
     const size = files.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 100)
-    parsed.set(root, rules, { size })
+    parsed.set(root, rules, { size: Math.ceil(Math.max(size, siteBytesMin)) })
     return rules
   }
   const load = (root: string, signal: AbortSignal, isProtected = false) =>

@@ -2,7 +2,7 @@
 //
 // Anybody can cause failures in any number, so sites take turns, and each is checked at a fixed pace.
 
-import { LRUCache } from 'lru-cache'
+import { boundedCache } from '../../base/cache-bound.ts'
 
 /** `unreachable`: the edge has no connection to the origin, or may not make one. No request can provoke that. */
 export type OriginEvent = 'asked' | 'answered' | 'unreachable'
@@ -30,8 +30,8 @@ const succeededMs = 30_000
 
 export class RealAnswers {
   readonly #now: () => number
-  readonly #sites = new LRUCache<string, Site>({ max: sitesMax })
-  readonly #eventAt = new LRUCache<string, number>({ max: 4 * sitesMax })
+  readonly #sites = boundedCache<string, Site>(sitesMax)
+  readonly #eventAt = boundedCache<string, number>(4 * sitesMax)
 
   constructor(now: () => number) {
     this.#now = now

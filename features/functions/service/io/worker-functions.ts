@@ -22,7 +22,7 @@ import {
 } from './function-requests.ts'
 import { toMain, toWorker } from './function-topics.ts'
 
-const versionsMax = 20_000
+/** With 200 bytes for each version, the cache holds about 20,000. */
 const routingBytesMax = 4 * 1024 * 1024
 
 export async function openWorkerFunctions(
@@ -56,12 +56,12 @@ export async function openWorkerFunctions(
 }
 
 function cacheTables(link: Link): RequestSources['find'] {
-  const tables = new LRUCache<string, RouteTable | 'none'>({ max: versionsMax, maxSize: routingBytesMax })
+  const tables = new LRUCache<string, RouteTable | 'none'>({ maxSize: routingBytesMax })
   const loads = createSingleFlight<RouteTable | undefined>()
   const load = async (label: string, root: string, signal: AbortSignal) => {
     const routing = await link.call(toMain.routing, { label, root }, { signal })
     const table = routing && new RouteTable(routing)
-    tables.set(root, table ?? 'none', { size: 100 + JSON.stringify(routing ?? '').length })
+    tables.set(root, table ?? 'none', { size: 200 + JSON.stringify(routing ?? '').length })
     return table
   }
   return ({ label, root }, request) => {
