@@ -77,6 +77,7 @@ const idleMs = 600_000
 export class PeerChannel {
   readonly #options: RouteOptions
   readonly #services = new Map<string, ChannelService>()
+  readonly #preparations = new Map<string, () => Promise<unknown>>()
   readonly #broken = new WeakSet<Connection>()
   readonly #warmed = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)
@@ -115,6 +116,11 @@ export class PeerChannel {
   listen(name: string, service: ChannelService): void {
     assert(!this.#services.has(name), `two services listen as "${name}" on the channel`)
     this.#services.set(name, service)
+  }
+
+  /** Streams of edges to the service wait for `open`, which may make it listen. */
+  prepare(name: string, open: () => Promise<unknown>): void {
+    this.#preparations.set(name, open)
   }
 
   /** Opens a stream to a service of an edge. Faults: net/unreachable, and those with which the service refuses. */
@@ -219,6 +225,7 @@ export class PeerChannel {
       this.#spills.add(stream, from.peer, opening.id)
     try {
       const [name = '', ...subject] = (fromUtf8(opening.payload) ?? '').split(' ')
+      if (this.#preparations.has(name)) await this.verify(from.peer).then(this.#preparations.get(name))
       const service = this.#services.get(name)
       if (service === undefined)
         // Release 0.9.0 demands this text.
