@@ -172,7 +172,7 @@ export interface Service {
     readonly homeOf: (label: string) => string | undefined
     readonly erase: (space: string) => void
     /** Returns the live databases and the log of a site. */
-    readonly targetOf: (label: string) => MigrationTarget
+    readonly targetOf: (label: string) => Promise<MigrationTarget>
   }
   /** Returns the replicas of each store that this edge knows. */
   readonly storeReplicas?: () => readonly StoreReplicas[]
@@ -392,7 +392,8 @@ export interface Peers {
   /** Returns the daily draw, followed by the one before if it is known. */
   draws(): readonly Draw[]
   /** Encrypted, authenticated channel to the services of other edges. */
-  readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'> & Partial<Pick<PeerChannel, 'routes'>>
+  readonly channel: Pick<PeerChannel, 'connect' | 'listen' | 'verify'> &
+    Partial<Pick<PeerChannel, 'routes' | 'prepare'>>
   /** Signs with the key of this edge. The data must begin with a label that states its purpose. */
   readonly sign: Sign
   /** Returns false also for a malformed peer id. It does not check that the peer is a member. */

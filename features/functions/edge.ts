@@ -28,7 +28,7 @@ const edgesMax = 8
 
 export async function open(host: Host, { opened }: EdgeParts): Promise<Service> {
   const { store, values } = opened['keyValue'] as KeyValueService
-  const { keysOf: ownKeysOf, objectsOf, databasesOf, stores } = opened['stores'] as StoreService
+  const { feature: storage, stores } = opened['stores'] as StoreService
   const { store: secrets, privateVersions } = opened['secrets'] as SecretService
   const { settings, stack, sites, peers, clock, date, log } = host
   const othersOf = (label: string): readonly Peer[] =>
@@ -65,10 +65,11 @@ export async function open(host: Host, { opened }: EdgeParts): Promise<Service> 
     countryOf: host.countryOfClient,
     keysOf: space =>
       space === tenureOfSpace(space)
-        ? ownKeysOf(space)
+        ? storage.require().keysOf(space)
         : { ...keysOf(values, space), valueBytesMax: smallValueBytesMax },
-    objectsOf,
-    databasesOf,
+    objectsOf: space => storage.require().objectsOf(space),
+    databasesOf: (...site) => storage.require().databasesOf(...site),
+    openStores: storage.open,
     migrations,
     elsewhere: others.request,
     shieldOf: opened['proxy']?.proxy?.shieldOf,

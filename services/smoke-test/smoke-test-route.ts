@@ -39,7 +39,7 @@ interface SmokeTestSources {
   readonly files: SiteFiles
   readonly functions: Pick<FunctionService, 'find' | 'request' | 'programOf'> | undefined
   readonly decryptRuleFile?: Service['decryptRuleFile']
-  readonly targetOf: ((label: string) => MigrationTarget) | undefined
+  readonly targetOf: ((label: string) => Promise<MigrationTarget>) | undefined
   readonly pipeline: () => Handler | undefined
   /** A secret that was set a moment ago must count. */
   readonly rereadSecrets: (label: string) => Promise<unknown>
@@ -169,15 +169,15 @@ export function smokeTestRoute(
     const appliedMigrations: string[] = []
     const missingMigrations: MissingMigrations[] = []
     const restorePoints: { database: string; id: string }[] = []
-    const target = targetOf?.(label)
+    const databases = Object.values(options?.databases ?? {}).filter(one => one.migrations !== undefined)
+    const target = databases.length === 0 ? undefined : await targetOf?.(label)
     if (target === undefined) return { appliedMigrations, missingMigrations, restorePoints }
     const onLog: MigrationTarget['onLog'] = line => {
       target.onLog(line)
       // Missing migrations are logged as warnings.
       if (line.level === 'log') appliedMigrations.push(line.text)
     }
-    for (const database of Object.values(options?.databases ?? {})) {
-      if (database.migrations === undefined) continue
+    for (const database of databases) {
       const appliedBefore = appliedMigrations.length
       const rule = migrationRuleOf(database, false)
       const missing = await applyMigrations(database, rule, { ...target, onLog }).catch(error => {

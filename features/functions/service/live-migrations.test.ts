@@ -45,7 +45,7 @@ class Shop {
   })
   readonly edge = new LiveMigrations({
     sites: { rootOf: () => this.#history.at(-1), lastChangeOf: () => this.lastChangeOf() },
-    targetOf: () => this.target,
+    targetOf: async () => this.target,
     migrationsOf: async ({ root }) => [this.optionsOf(root as Root)],
     date: () => date,
   })

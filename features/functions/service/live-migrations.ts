@@ -20,7 +20,7 @@ import {
 export interface LiveMigrationSources {
   readonly sites: Pick<RegisteredSites, 'rootOf' | 'lastChangeOf'>
   /** Returns the live databases and the log of a site. */
-  readonly targetOf: (label: string) => MigrationTarget
+  readonly targetOf: (label: string) => Promise<MigrationTarget>
   /** Returns the databases of a version that have migrations. */
   readonly migrationsOf: (version: FunctionVersion) => Promise<readonly DatabaseOptions[]>
   readonly date: () => number
@@ -38,8 +38,8 @@ export class LiveMigrations {
 
   /** Finishes the deployment of a version that has gone live. Faults: those of the chain and the databases. */
   async afterPublication(version: FunctionVersion): Promise<void> {
-    const target = this.#sources.targetOf(version.label)
     for (const database of await this.#sources.migrationsOf(version)) {
+      const target = await this.#sources.targetOf(version.label)
       // A plan would create the store of a site without data, and make this edge its home.
       if (!database.migratesLive || (await target.access.list()).length === 0) continue
       const { pending, isDue: isEmpty } = await planMigrations(database, 'if-empty', target)
@@ -58,7 +58,7 @@ export class LiveMigrations {
    */
   async beforeQuery(version: FunctionVersion, database: DatabaseOptions): Promise<boolean> {
     if (!this.#isLive(version)) return false
-    const target = this.#sources.targetOf(version.label)
+    const target = await this.#sources.targetOf(version.label)
     const { pending, isDue: isEmpty } = await planMigrations(database, 'if-empty', target)
     if (pending.length === 0) return true
     // A site must answer while the chain is unreachable.
@@ -114,7 +114,8 @@ export class LiveMigrations {
 
   /** Returns the points before migrations, imports, deletions and restores, oldest first. */
   async #pointsOf({ label }: FunctionVersion, { name }: DatabaseOptions): Promise<RestorePoint[]> {
-    const { points } = await runOperation(this.#sources.targetOf(label).access, name, 'points', {})
+    const { access } = await this.#sources.targetOf(label)
+    const { points } = await runOperation(access, name, 'points', {})
     return points.filter(({ database, reason }) => database === name && reason !== 'daily')
   }
 

@@ -77,6 +77,8 @@ export interface FunctionSources
   readonly labelOf?: (host: string) => string | undefined
   readonly refusesCall: CallOptions['refusal']
   readonly countryOf?: (client: string) => string | undefined
+  /** Awaited before a process starts, and so before the next three are called. */
+  readonly openStores?: () => Promise<unknown>
   /** Opens a space of the key-value store. */
   readonly keysOf: (space: string) => KeyValues
   readonly objectsOf: (space: string) => ObjectSpace | Promise<ObjectSpace>
@@ -104,10 +106,11 @@ export interface FunctionSources
 
 export type Process = PooledProcess & Pick<FunctionProcess, 'origin'> & { readonly client: Origin }
 
-/** Limits for the loaded programs: their memory, and the number of versions, with or without functions. */
+/** Limits for the memory of the loaded programs. */
 const programBytesMin = 64 * 1024 * 1024
 const programMemoryShare = 0.1
-const versionsMax = 20_000
+/** Charged for every version, with or without functions, which bounds their number. */
+const versionBytes = 3000
 const cachedBytesMax = 32 * 1024 * 1024
 /** Niceness of a process that fills a core, relative to the edge. */
 const busyNiceness = { team: 3, strangers: 15 }
@@ -133,7 +136,7 @@ export class FunctionRunner {
     const teamBytes = sources.isPrivateNetwork
       ? Math.round(programMemoryShare * sources.memory.usableBytes)
       : 0
-    this.#tables = new LRUCache({ max: versionsMax, maxSize: Math.max(programBytesMin, teamBytes) })
+    this.#tables = new LRUCache({ maxSize: Math.max(programBytesMin, teamBytes) })
     this.#calls = new SiteCalls({
       pipeline: this.pipeline,
       suffix: settings['edge.suffix'],
@@ -239,7 +242,7 @@ export class FunctionRunner {
     const table = program && new ProgramTable(program)
     // The visitor of a page will soon call its functions.
     if (table?.program !== undefined) this.#openSandbox().catch(() => {})
-    this.#tables.set(root, table ?? 'none', { size: 100 + (table?.bytes ?? 0) })
+    this.#tables.set(root, table ?? 'none', { size: versionBytes + (table?.bytes ?? 0) })
     return table
   }
 
@@ -340,7 +343,7 @@ export class FunctionRunner {
     const { label, tenure, root, isPreview } = site
     const { settings, meter, log, keysOf, onLog, migrations, storeRttMs, use } = this.sources
     const rules = outboundRulesOf(site, this.sources)
-    const sandbox = await this.#openSandbox()
+    const [sandbox] = await Promise.all([this.#openSandbox(), this.sources.openStores?.()])
     const { program, filesRoot } = await this.#programOf(site)
     const access = this.sources.databasesOf(tenure, isPreview === true)
     const logLine = (line: LogLine): void =>

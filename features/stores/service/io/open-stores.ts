@@ -66,12 +66,26 @@ export interface Stores {
   readonly erase: (space: string) => void
 }
 
+type ReplacedZone = Parameters<Parameters<Host['sites']['onZoneReplaced']>[0]>
+
+/** What has happened between the start of the edge and the opening of its stores. */
+export interface EarlierEvents {
+  /** The edges that have been alive. */
+  readonly seen: Set<string>
+  readonly replacedZones: ReplacedZone[]
+}
+
 /** The commands of all clients of the embedded store may take this much memory while they are read. */
 const commandMemoryBytes = 256 * 1024 * 1024
 const reviewMs = 5000
 
 /** Faults: config/unreadable, config/invalid. */
-export async function openStores(host: Host, logs: StoreLogs, values: ReplicatedValues): Promise<Stores> {
+export async function openStores(
+  host: Host,
+  logs: StoreLogs,
+  values: ReplicatedValues,
+  earlier?: EarlierEvents,
+): Promise<Stores> {
   const { settings, peers, clock, date, log, stack } = host
   const onBug = (err: unknown): void =>
     log.error({ err }, 'a command of a Redis client failed because of a bug')
@@ -80,7 +94,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   const databases = new DatabaseEngines(host, logs, accounts.quota)
   accounts.databaseBytesOf = space => databases.bytesOf(space)
   const registered = memoize(peers.registered, edges => new Map(edges.map(edge => [edge.peer, edge])))
-  const seen = new Set<string>()
+  const seen = new Set(earlier?.seen)
   let onEntries = (_space: string): void => {}
   const context: StoreContext = {
     ...openExchange(
@@ -127,7 +141,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   }
   peers.onChange(onPeers)
   onPeers()
-  followZones(host, context, stores)
+  followZones(host, context, stores, earlier?.replacedZones)
   const ownServerOf = (space: string) =>
     isInternalSpace(space) ? undefined : servers.get(labelOfSpace(space))
   const run: SiteStores['run'] = (space, request) =>
@@ -214,8 +228,9 @@ function followZones(
   { sites, tenures, log }: Host,
   { self, edgesOf }: StoreContext,
   stores: SiteStores,
+  earlier: readonly ReplacedZone[] = [],
 ): void {
-  sites.onZoneReplaced((label, formerEdges) => {
+  const follow = (...[label, formerEdges]: ReplacedZone): void => {
     const space = tenures.keyOf(label)
     const former = rendezvous(
       label,
@@ -230,7 +245,9 @@ function followZones(
       stores
         .follow(spaceOf(space, kind), former)
         .catch(err => log.error({ err }, 'finding a store failed because of a bug'))
-  })
+  }
+  for (const replaced of earlier) follow(...replaced)
+  sites.onZoneReplaced(follow)
 }
 
 function recoveryRoute(host: Host, stores: SiteStores): Routes {
