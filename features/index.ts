@@ -9,6 +9,6 @@ export const features: Readonly<Record<string, Feature>> = {
   containers: { load: () => import('./containers/edge.ts') },
   discovery: { early: () => import('./discovery/edge.ts'), load: () => import('./discovery/edge.ts') },
   ipfs: { load: () => import('./ipfs/edge.ts') },
-  partners: { standby: () => import('./partners/service/io/open-standby.ts') },
+  partners: { standby: () => import('./partners/edge.ts') },
   payments: { early: () => import('./payments/edge.ts') },
 }

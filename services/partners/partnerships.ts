@@ -100,6 +100,7 @@ function replaces(one: Statement, known: Statement): boolean {
 }
 
 export class Partnerships {
+  onFirstUse = (): void => {}
   readonly #host: BaseHost
   #table!: SharedStatements<Statement>
   /** Timers that wait for the first partnership or invitation. Undefined once they run. */
@@ -123,6 +124,11 @@ export class Partnerships {
     return all
   }
 
+  /** Whether the table has had a row. */
+  get isUsed(): boolean {
+    return this.#deferred === undefined
+  }
+
   /** Like `BaseHost.every`, but a network that has never had a partner runs no timer. */
   every(...timer: Parameters<BaseHost['every']>): void {
     if (this.#deferred === undefined) this.#host.every(...timer)
@@ -132,6 +138,7 @@ export class Partnerships {
   startTimers(): void {
     const timers = this.#deferred ?? []
     this.#deferred = undefined
+    this.onFirstUse()
     if (!this.#host.stack.disposed) for (const timer of timers) this.#host.every(...timer)
   }
 

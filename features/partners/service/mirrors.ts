@@ -12,7 +12,7 @@ import {
   sitesFile,
   zonesFile,
 } from '../../../services/partners/copy-files.ts'
-import { MirrorTable } from '../../../services/partners/mirror-table.ts'
+import type { MirrorTable } from '../../../services/partners/mirror-table.ts'
 import type { PartnerWire } from '../../../services/partners/partner-wire.ts'
 import type { Partnerships } from '../../../services/partners/partnerships.ts'
 import type { CopyStore } from './copy-store.ts'
@@ -24,6 +24,7 @@ import { type AlarmOptions, OwnerAlarms } from './owner-alarms.ts'
 export interface MirrorsOptions extends AlarmOptions {
   readonly host: BaseHost
   readonly partnerships: Partnerships
+  readonly table: MirrorTable
   readonly store: CopyStore
   readonly wire: PartnerWire
   readonly traffic: HostedTraffic
@@ -39,7 +40,7 @@ const overlap = (domain: string, other: string): boolean =>
   other !== '' && (isWithinDomain(domain, other) || isWithinDomain(other, domain))
 
 export class Mirrors {
-  readonly table = new MirrorTable()
+  readonly table: MirrorTable
   readonly #options: MirrorsOptions
   readonly #alarms: OwnerAlarms
   /** By partnership. */
@@ -51,6 +52,7 @@ export class Mirrors {
 
   private constructor(options: MirrorsOptions) {
     this.#options = options
+    this.table = options.table
     this.#alarms = new OwnerAlarms(options)
   }
 

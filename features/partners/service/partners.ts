@@ -18,7 +18,7 @@ import { HostSide, type HostSideOptions } from './host-side.ts'
 import { OwnerSide, type OwnerSideOptions } from './owner-side.ts'
 
 export type PartnersOptions = Pick<OwnerSideOptions, 'host' | 'partnerships' | 'own' | 'store' | 'wire'> &
-  Pick<HostSideOptions, 'tell'> & { readonly backups?: BackupParts | undefined }
+  Pick<HostSideOptions, 'tell' | 'table'> & { readonly backups?: BackupParts | undefined }
 
 /** A lagging copy or a first certificate usually takes less. */
 const problemAfterMs = 45_000

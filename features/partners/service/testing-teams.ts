@@ -26,6 +26,7 @@ import { dataOctets } from '../../../resolver/wire/rdata.ts'
 import { createZoneLookup } from '../../../resolver/zone/look-up-name.ts'
 import type { Host } from '../../../services/host.ts'
 import { type Holdings, type Partner, partnerApi } from '../../../services/partners/api.ts'
+import { MirrorTable } from '../../../services/partners/mirror-table.ts'
 import {
   callPartner,
   type Page,
@@ -194,6 +195,7 @@ export class Team {
     Object.assign(host, recorders)
     const tell = async (_: unknown, news: OwnerNews): Promise<boolean> => this.news.push(news) > 0
     this.partners = await Partners.open({
+      table: new MirrorTable(),
       host,
       partnerships: await Partnerships.open(host),
       own: this.#own(),

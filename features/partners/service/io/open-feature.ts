@@ -18,6 +18,7 @@ import { callReceiver } from '../../../../services/notifications/io/call-receive
 import { webhookRequest } from '../../../../services/notifications/webhook-request.ts'
 import { readEpochState } from '../../../../services/partners/epochs/epoch-file.ts'
 import { partnerAddresses } from '../../../../services/partners/io/partner-addresses.ts'
+import type { MirrorTable } from '../../../../services/partners/mirror-table.ts'
 import type { StandbyParts } from '../../../../services/partners/standby.ts'
 import type { HostSideOptions } from '../host-side.ts'
 import type { OwnContent } from '../mirror-plan.ts'
@@ -28,11 +29,16 @@ import { StoredBackups } from './stored-backups.ts'
 /** How long the answer of a parent zone stands in for the claim monitor, which reads it a moment later. */
 const lookedUpMs = 60_000
 
-export async function openStandby(host: BaseHost, parts: StandbyParts): Promise<Partners> {
+export async function openFeature(
+  host: BaseHost,
+  parts: StandbyParts,
+  table: MirrorTable,
+): Promise<Partners> {
   const { partnerships, wire, network, content, backUp } = parts
   const partners = await Partners.open({
     host,
     partnerships,
+    table,
     own: ownContent(host, parts),
     store: storeForCopies(network, content),
     wire,
@@ -49,7 +55,6 @@ export async function openStandby(host: BaseHost, parts: StandbyParts): Promise<
       newSeed: () => randomBytes(32).toString('hex'),
     },
   })
-  const { table } = partners.hosting
   network.addReferences(() => table.roots)
   table.onRoots(() => network.changed())
   content.setMirroredSites(table.sites)
