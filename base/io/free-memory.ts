@@ -12,6 +12,8 @@ interface NativeMemory {
 }
 
 const mib = 1024 * 1024
+/** Time in which the threads of a process load their code. */
+const startMs = 6000
 const trimIntervalMs = 10_000
 /** Time that another thread of V8 gets to free the buffers that a collection has found. */
 const sweepMs = 50
@@ -23,8 +25,10 @@ let collect: NodeJS.GCFunction | undefined
 export function releaseFreedMemory(): void {
   native = loadAddOn<NativeMemory>('memory')
   if (native === undefined) return
-  // Blocks stay below both thresholds, so that their memory is reused without page faults.
-  native.setThresholds(4 * mib, 16 * mib)
+  // `trim` cannot reach the end of another thread's arena, where the start would leave megabytes of its garbage.
+  native.setThresholds(4 * mib, mib / 8)
+  // Afterwards, blocks stay below both thresholds, so that their memory is reused without page faults.
+  void setTimeout(startMs, undefined, { ref: false }).then(() => native?.setThresholds(4 * mib, 16 * mib))
   setInterval(native.trim, trimIntervalMs).unref()
 }
 
