@@ -29,7 +29,10 @@ export interface LazyFeature<Part> {
 
 const checkMs = 5000
 
-/** If the feature has work already, it opens now, and its Faults end the start of the edge. */
+/**
+ * If the feature has work already, it opens now, and its Faults end the start of the edge. A later opening is not
+ * repeated, so it must not depend on a file or on another edge.
+ */
 export async function openAtFirstUse<Host extends BaseHost, Part>(
   host: Host,
   uses: Uses,

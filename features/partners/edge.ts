@@ -1,7 +1,8 @@
 // Partners at an edge. Their code is loaded with the first partnership or request (service/io/open-feature.ts).
 
 import { join } from 'node:path'
-import { checkMirrored } from '../../base/io/state-file.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { checkState } from '../../base/io/state-file.ts'
 import { openAtFirstUse } from '../../services/first-use.ts'
 import type { BaseHost } from '../../services/host.ts'
 import { partnerApi } from '../../services/partners/api.ts'
@@ -14,7 +15,7 @@ export async function openStandby(host: BaseHost, parts: StandbyParts): Promise<
   const table = new MirrorTable()
   const { restoredFrom } = await readEpochState(host.folder)
   // A damaged or repaired table may lack the partnerships of stored copies.
-  const copies = await checkMirrored(join(host.folder, 'partner-sites.json'), () => true)
+  const copies = await checkState(join(host.folder, 'partner-sites.json'), () => true).catch(withoutFault)
   const hasData = copies !== undefined || restoredFrom !== undefined
   const feature = await openAtFirstUse(
     host,
@@ -25,7 +26,7 @@ export async function openStandby(host: BaseHost, parts: StandbyParts): Promise<
     },
     async () => {
       const { openFeature } = await import('./service/io/open-feature.ts')
-      return own => openFeature(own, parts, table)
+      return own => openFeature(own, parts, table, restoredFrom)
     },
   )
   partnerships.onFirstUse = feature.wake

@@ -131,15 +131,15 @@ export class Partnerships {
 
   /** Like `BaseHost.every`, but a network that has never had a partner runs no timer. */
   every(...timer: Parameters<BaseHost['every']>): void {
-    if (this.#deferred === undefined) this.#host.every(...timer)
-    else this.#deferred.push(timer)
+    if (this.#deferred !== undefined) this.#deferred.push(timer)
+    else if (!this.#host.stack.disposed) this.#host.every(...timer)
   }
 
   startTimers(): void {
     const timers = this.#deferred ?? []
     this.#deferred = undefined
     this.onFirstUse()
-    if (!this.#host.stack.disposed) for (const timer of timers) this.#host.every(...timer)
+    for (const timer of timers) this.every(...timer)
   }
 
   /** Leaves out invitations that have expired. */

@@ -16,10 +16,10 @@ import { hostText } from '../../../../services/domains/confirm-claims.ts'
 import type { BaseHost } from '../../../../services/host.ts'
 import { callReceiver } from '../../../../services/notifications/io/call-receiver.ts'
 import { webhookRequest } from '../../../../services/notifications/webhook-request.ts'
-import { readEpochState } from '../../../../services/partners/epochs/epoch-file.ts'
 import { partnerAddresses } from '../../../../services/partners/io/partner-addresses.ts'
 import type { MirrorTable } from '../../../../services/partners/mirror-table.ts'
 import type { StandbyParts } from '../../../../services/partners/standby.ts'
+import type { BackupParts } from '../backups/backups.ts'
 import type { HostSideOptions } from '../host-side.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import { Partners } from '../partners.ts'
@@ -33,6 +33,7 @@ export async function openFeature(
   host: BaseHost,
   parts: StandbyParts,
   table: MirrorTable,
+  restoredFrom: BackupParts['restoredFrom'],
 ): Promise<Partners> {
   const { partnerships, wire, network, content, backUp } = parts
   const partners = await Partners.open({
@@ -51,7 +52,7 @@ export async function openFeature(
         () => outsideFiles(backUp.config, host.settings, host.folder),
       ),
       storedFor: id => new StoredBackups(host.folder, id),
-      restoredFrom: (await readEpochState(host.folder)).restoredFrom,
+      restoredFrom,
       newSeed: () => randomBytes(32).toString('hex'),
     },
   })
