@@ -182,7 +182,10 @@ test('the ranking costs one request at each edge, however many sites there are',
   // An edge of release 0.9.0 lacks the route.
   const edges = await Promise.all([counting, counting, honest].map(routes => openEdge(t, routes)))
   const request = { wallet: signing(owner), holder, edges, days: 3, now }
+  let writes = 0
+  trafficDetails.onCollect(() => writes++)
   const { sites, missingEdges } = await askForRanking(request, names)
+  assert.ok(writes < 30, `each of the ${writes} writes visits all sites`)
   assert.deepEqual([requests, sites.length, missingEdges.length], [2, 300, 1])
   const edge = { address, bytes: 299, edgeBytes: 7 }
   const last = { name: 'site299', edges: [edge, edge], largestPath: '/film', slowestPath: '/search' }

@@ -36,7 +36,7 @@ export interface DayUsage extends Omit<Usage, 'service'> {
 }
 
 export interface UsageStore extends UsageLog {
-  /** Passes `take` the traffic of these sites and days whose unit begins with `prefix`. */
+  /** Passes `take` the traffic of these sites and days whose unit begins with `prefix`, site by site. */
   readInSteps(
     days: readonly string[],
     sites: readonly string[],
@@ -168,8 +168,9 @@ export async function openUsageStore(options: UsageStoreOptions): Promise<UsageS
     },
     *readInSteps(days, sites, prefix, take) {
       yield* write()
-      for (const day of table.days().filter(stored => days.includes(stored)))
-        for (const site of sites) {
+      const storedDays = table.days().filter(stored => days.includes(stored))
+      for (const site of sites)
+        for (const day of storedDays) {
           for (const row of table.readTraffic(day, tenureOf(site), prefix)) take({ day, site, ...row })
           yield
         }
