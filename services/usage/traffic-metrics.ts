@@ -13,7 +13,7 @@ const countedMax = 10_000
 
 const counters = [
   ['requests', 'requests_total', 'Requests'],
-  ['bytes', 'response_bytes_total', 'Bytes of response bodies'],
+  ['bytes', 'response_bytes_total', 'Bytes of response bodies and WebSockets'],
   ['hits', 'cache_hits_total', 'Responses that needed no origin or function'],
   ['blocked', 'blocked_total', 'Requests that a rule or a limit refused'],
   ['serverErrors', 'server_errors_total', 'Responses with status 500 or above'],

@@ -23,7 +23,7 @@ import { openUsageStore } from '../../../services/usage/io/usage-store.ts'
 import { createTrafficRoute } from '../../../services/usage/traffic-route.ts'
 import { createUsageRoute, type UsageRouteOptions } from '../../../services/usage/usage-route.ts'
 import { createTerminal } from '../../terminal.ts'
-import { printCountries } from './stats.ts'
+import { printCountries, printSite } from './stats.ts'
 
 const now = Date.UTC(2026, 11, 23, 12)
 const owner = Wallet.createRandom()
@@ -290,4 +290,12 @@ test('shows the edges of each country with shares and round trips, also beside a
     '  An edge lists a country once it has seen five IP addresses from it in a day.',
   ])
   assert.match(printed(1), /232 ms\n.* --details lists all 2 countries/)
+})
+
+test('shows the traffic of a WebSocket that is still open, and so not yet counted as a request', async t => {
+  const edges = [await openEdge(t, lying(lie('bytes', 5 * 2 ** 30)))]
+  const request = { wallet: signing(owner), name: 'mysite', edges, days: 3, now, details: true }
+  const stream = new PassThrough({ encoding: 'utf8' })
+  printSite(createTerminal(stream as never), await siteStatistics(request), false)
+  assert.match(stripVTControlCharacters(stream.read()), /2026-12-23 +0 +5(\.0)? GiB/)
 })

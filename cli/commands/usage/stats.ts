@@ -45,7 +45,7 @@ export async function stats(
   const terminal = createTerminal()
   for (const found of all) {
     if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
-    print(terminal, found, details)
+    printSite(terminal, found, details)
     if (details) printTables(terminal, detailTables(found))
   }
   const counts = all.flatMap(found => found.days.flatMap(({ countries }) => Object.keys(countries)))
@@ -107,14 +107,15 @@ function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void
   terminal.line(`  ${terminal.paint('dim', method)}\n`)
 }
 
-function print(terminal: Terminal, statistics: SiteStatistics, isDetailed: boolean): void {
+export function printSite(terminal: Terminal, statistics: SiteStatistics, isDetailed: boolean): void {
   const { name, days, edges, countries, missingEdges, notes, services } = statistics
-  const busiest = Math.max(...days.map(({ requests }) => requests))
+  const busiest = Math.max(1, ...days.map(({ requests }) => requests))
+  // A WebSocket counts as a request only when it ends.
+  const first = days.findIndex(({ requests, bytes }) => requests + bytes > 0)
   terminal.line()
-  if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
+  if (first < 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
   else {
-    // Days before the first request are left out.
-    const shown = days.slice(days.findIndex(({ requests }) => requests > 0))
+    const shown = days.slice(first)
     printVisitors(terminal, shown)
     const hasCountries = shown.some(({ countries }) => Object.keys(countries).length > 0)
     terminal.table(

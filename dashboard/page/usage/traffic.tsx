@@ -65,7 +65,7 @@ export function Traffic({ site: { name } }: SiteProps) {
           {statistics => <TrafficSummary statistics={statistics} />}
         </Read>
       </Card>
-      {traffic.result && sumOf(traffic.result, 'requests') > 0 && (
+      {traffic.result && hasTraffic(traffic.result) && (
         <>
           <Visitors statistics={traffic.result} />
           <Countries statistics={traffic.result} />
@@ -79,6 +79,9 @@ export function Traffic({ site: { name } }: SiteProps) {
 
 const sumOf = ({ days }: SiteStatistics, key: keyof Sums | 'visitors'): number =>
   days.reduce((sum, day) => sum + day[key], 0)
+
+/** A WebSocket counts as a request only when it ends. */
+const hasTraffic = ({ days }: SiteStatistics): boolean => days.some(day => day.requests + day.bytes > 0)
 
 /** Returns hours for a week or less, unless an edge has counted requests without them. */
 function pointsOf(statistics: SiteStatistics) {
@@ -102,7 +105,7 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
   return (
     <>
       <Warnings texts={[...missingTexts(statistics), ...statistics.notes]} />
-      {sum('requests') === 0 ? (
+      {!hasTraffic(statistics) ? (
         <Empty title="No requests in this period">
           <p>Open the site, and its first figures appear here.</p>
         </Empty>
