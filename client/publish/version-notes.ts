@@ -244,7 +244,7 @@ function withAuthor(
   const room = messageLengthMax - credit.length
   return {
     ...version,
-    message: (message.length > room ? `${message.slice(0, room - 1)}…` : message) + credit,
+    message: (message.length > room ? `${message.slice(0, room - 1).toWellFormed()}…` : message) + credit,
   }
 }
 
