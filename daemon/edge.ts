@@ -176,7 +176,11 @@ async function startParts(
   notify?.start()
   history?.start(problems, core.targets, crashedAt)
 
-  const { peer, leave } = overlay
+  const { peer } = overlay
+  const leave = (): void => {
+    history?.noteStop()
+    overlay.leave()
+  }
   const hasOthers = (): boolean => network.liveEdges().some(edge => edge.peer !== peer)
   return { peer, status: reports.status, leave, onChange: network.onChange, hasOthers }
 }

@@ -49,6 +49,7 @@ async function startNetwork(count: number) {
     history.start(problems, targets, crashedAt)
     const edge = Object.assign(state, {
       problems,
+      noteStop: history.noteStop,
       list: (reader = admin, of?: string) => history.list(reader, of),
     })
     edges.set(number, edge)
@@ -124,6 +125,18 @@ test('an only edge tells a planned stop from a crash, and does not invent the en
   assertPeriod(crash!, diedAt, minuteMs)
   assertPeriod(stop!, stoppedAt, 30 * minuteMs)
   assert.deepEqual([disk!.state, Math.floor((disk!.lastAt - disk!.beganAt) / minuteMs)], ['lost', 10])
+})
+
+test('an edge that is killed while it leaves DNS still tells of its outage', async () => {
+  const { network, edges, pass, kill, start } = await startNetwork(1)
+  const leftAt = network.clock.now()
+  edges[0]!.noteStop()
+  await pass(minuteMs)
+  await kill(1)
+  await pass(10 * minuteMs)
+  const rows = (await start(1)).list()
+  assert.deepEqual(summaryOf(rows), ['ended: the edge 192.0.2.1 was stopped'])
+  assertPeriod(rows[0]!, leftAt, 11 * minuteMs)
 })
 
 test('other edges name a planned stop and an unfit edge, but neither a new edge nor a moment of silence', async () => {

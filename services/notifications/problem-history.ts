@@ -47,6 +47,7 @@ export async function openProblemHistory(host: BaseHost) {
   const own = (): PastProblem[] => all().filter(({ seenBy }) => seenBy[0] === address)
   /** When each problem of the last look began. */
   let since = new Map<string, number>()
+  let isStopping = false
 
   function put(row: PastProblem): void {
     if (!host.isClockRight() || host.mayBeTestRestore()) return
@@ -68,7 +69,7 @@ export async function openProblemHistory(host: BaseHost) {
 
   /** A problem counts from its second look, so that a few lost packets leave no row. */
   function look(sightings: readonly Sighting[]): void {
-    if (!host.isClockRight()) return
+    if (!host.isClockRight() || isStopping) return
     const [now, before] = [host.date(), since]
     const present = new Map(sightings.slice(0, sightingsMax).map(one => [one.key, one]))
     since = new Map([...present.keys()].map(key => [key, before.get(key) ?? now]))
@@ -82,7 +83,14 @@ export async function openProblemHistory(host: BaseHost) {
     for (const [key, sighting] of present) if (before.has(key)) begin(sighting, before.get(key)!)
   }
 
+  /** Call it when the edge leaves DNS, because it may be killed before it has stopped. */
+  function noteStop(): void {
+    if (!isStopping) begin(outage(address, 'was stopped'), host.date())
+    isStopping = true
+  }
+
   return {
+    noteStop,
     /** Call it when the edge serves. `crashedAt` is the end of a run that was not stopped. */
     start(problems: Problems, targets: Targets, crashedAt?: number): void {
       const met = new Set<string>()
@@ -90,7 +98,7 @@ export async function openProblemHistory(host: BaseHost) {
       const others = () => otherProblems(address, problems, targets.list())
       if (crashedAt !== undefined) begin(outage(address, 'crashed or lost power'), Math.floor(crashedAt))
       look(edges())
-      host.stack.defer(() => begin(outage(address, 'was stopped'), host.date()))
+      host.stack.defer(noteStop)
       host.every(lookMs, 'noting problems', async () => look([...edges(), ...others()]))
     },
     /** Returns what `reader` may see, newest first. A `subject` leaves out the problems of other sites and domains. */
