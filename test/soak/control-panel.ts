@@ -12,11 +12,13 @@ export class ControlPanel {
   isRestarting = false
   /** Statuses of the documents below /documents/, by path. Edges may store one for a second. */
   readonly documents = new Map<string, number>()
-  /** Whether the shield may have died. Another edge then repeats a request that it had delivered. */
+  /** Whether the shield may be dead or stalled. Another edge then repeats a request that it has sent. */
   mayLoseShield = (): boolean => false
   readonly counts = { visits: 0, ownRequests: 0 }
   /** Values of `X-Visit` of the requests that are under way, each with the edge that has delivered it, if any. */
   readonly #expected = new Map<string, string | undefined>()
+  /** Requests that first arrived during a fault. The copy of a stalled shield may still follow the response. */
+  readonly #endangered = new Set<string>()
   readonly #visitors: readonly string[]
   readonly #onUnasked: (what: string) => void
   #serial = 0
@@ -43,15 +45,17 @@ export class ControlPanel {
     const visit = `${++this.#serial}`
     this.#expected.set(visit, undefined)
     const response = await send({ 'x-visit': visit })
-    this.#expected.delete(visit)
+    if (!this.#endangered.has(visit)) this.#expected.delete(visit)
     return response
   }
 
   #isExpected(visit: string, sender: string): boolean {
     const first = this.#expected.get(visit)
-    if (first !== undefined) return first !== sender && this.mayLoseShield() && this.#expected.delete(visit)
+    const mayRepeat = this.mayLoseShield() || this.#endangered.has(visit)
+    if (first !== undefined) return first !== sender && mayRepeat && this.#expected.delete(visit)
     if (!this.#expected.has(visit)) return false
     this.#expected.set(visit, sender)
+    if (mayRepeat) this.#endangered.add(visit)
     return true
   }
 
@@ -59,7 +63,7 @@ export class ControlPanel {
     if (this.#isExpected(`${headers['x-visit']}`, socket.remoteAddress!)) return void this.counts.visits++
     this.counts.ownRequests++
     const client = `${headers['x-forwarded-for']}`.split(',')[0]!
-    const request = `${method} ${url} from ${headers['user-agent']}`
+    const request = `${method} ${url} from ${headers['user-agent']} at ${socket.remoteAddress}`
     if (url !== '/' && !this.documents.has(url)) this.#onUnasked(`${request}, which no visitor has sent`)
     else if (this.#visitors.includes(client) || /^(127\.|::1$)/.test(client))
       this.#onUnasked(`${request}, which claims the address ${client}`)
