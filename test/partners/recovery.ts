@@ -117,10 +117,7 @@ await prints(lost, 'inxt doctor', /has a backup that was made/)
 
 const asAda = (words: string) => run(empty, as('ada', words))
 assertShown(enter!, await asAda(`network join ${await invite()} --as ada`))
-assertShown(
-  await example('Store the recovery key'),
-  await asAda(`partner key ${partner} >old.key && cat old.key`),
-)
+assertShown(await example('The recovery key'), await asAda(`partner key ${partner} >old.key && cat old.key`))
 assert.match(await run(lost, 'inxt network remove ada --yes 2>&1'), /ada may have the recovery key/)
 await prints(lost, 'inxt partner list', /ada got the recovery key/)
 for (const words of ['early.age --encrypt', `--partner ${partner}`])
