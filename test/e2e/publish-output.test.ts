@@ -85,13 +85,6 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     for (const edge of network.edges) assert.equal((await fetchSite(edge, replaced, '/')).status, 404)
   })
 
-  test('a preview names the command that makes it live', async () => {
-    const output = await publish('draft', '--preview')
-    assert.match(output, /preview of shop.*: 1 file changed/)
-    assert.match(await runAdvice(output), /Promoted the preview of shop: 1 file changed/)
-    assert.equal(await page(), 'draft')
-  })
-
   test('a message keeps its author when a colleague promotes the preview', async () => {
     const promote = async (text: string, message: string, options = ''): Promise<DescribedVersion> => {
       const { cid } = JSON.parse(await publish(text, `--preview --json -m ${message}`))
@@ -106,6 +99,13 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.equal(reviewed.message, 'Prices (preview by ada)')
     const wordy = await promote('wordy', 'x'.repeat(messageLengthMax), asServer)
     assert.match(wordy.message!, /^x{182}… \(preview by ada\)$/)
+  })
+
+  test('a preview names the command that makes it live', async () => {
+    const output = await publish('draft', '--preview')
+    assert.match(output, /preview of shop.*: 1 file changed/)
+    assert.match(await runAdvice(output), /Promoted the preview of shop: 1 file changed/)
+    assert.equal(await page(), 'draft')
   })
 
   test('at a terminal, a build for the address of a preview is promoted only with consent', async () => {
