@@ -35,7 +35,7 @@ export async function readExcerpts(
   edges: readonly EdgeEndpoint[],
   { names, by }: ZonePart,
 ): Promise<Excerpts | undefined> {
-  const call = { params: { domain }, body: { owner, names, by }, timeoutMs }
+  const call = { params: { domain }, body: { owner, names, by }, timeoutMs, waitsIfLimited: true }
   for (const pauseMs of pausesMs) {
     await delay(pauseMs)
     const answers = new Map<EdgeEndpoint, Excerpt>()
@@ -62,5 +62,6 @@ export async function readExcerpts(
 /** Faults: bytes/too-large, net/unreachable, edge/failed. */
 export async function readProof({ domain, owner }: LogId, edge: EdgeEndpoint, sets: readonly SetName[]) {
   const body = { owner, sets: sets.map(({ name, type }) => ({ name, type })) }
-  return (await callEdge(edge, domainApi.proof, { params: { domain }, body, timeoutMs })).changes
+  const call = { params: { domain }, body, timeoutMs, waitsIfLimited: true }
+  return (await callEdge(edge, domainApi.proof, call)).changes
 }

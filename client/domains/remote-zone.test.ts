@@ -8,8 +8,10 @@ import { Wallet } from 'ethers'
 import { delay } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
+import { readChange } from '../../resolver/changes/change.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import type { SignedChange } from '../../resolver/changes/signed-change.ts'
 import { adding, changeOf } from '../../resolver/changes/testing-changes.ts'
 import { RemoteZone } from './remote-zone.ts'
 
@@ -47,6 +49,28 @@ test('a change names the edge that never learns of the claim', async t => {
     zone.change(author, 'nothing', () => {}),
     /do not know the claim: 127\.0\.0\.2$/,
   )
+})
+
+test('a change waits for the rate limit of each edge, as in an import of many zones', async t => {
+  const wallet = new Wallet(`0x${'22'.repeat(32)}`)
+  const owner: Author = { by: 'owner', sign: text => wallet.signMessage(text) }
+  const limited = (): RequestListener => {
+    let refusals = 1
+    return async (request, response) => {
+      const { proposed, changes } = (await json(request)) as {
+        proposed?: SignedChange
+        changes?: SignedChange[]
+      }
+      if (changes !== undefined && refusals-- > 0)
+        return void response.writeHead(429).end(JSON.stringify({ code: 'net/limited', what: 'too many' }))
+      const ids = [proposed ?? [], changes ?? []].flat().map(signed => readChange(signed).id)
+      response.end(JSON.stringify({ ids, changes: [] }))
+    }
+  }
+  const edges = [await serve(t, '127.0.0.1', limited()), await serve(t, '127.0.0.2', limited())]
+  const zone = await RemoteZone.open({ ...id, owner: wallet.address.toLowerCase() }, edges)
+  const soa = adding('@ SOA example.com. hostmaster.example.com. 0 60 60 60 60')
+  assert.deepEqual((await zone.change(owner, 'import', soa)).confirmed, ['127.0.0.1', '127.0.0.2'])
 })
 
 /** Returns a log of four pages, the same with one more change, and its first two pages. */

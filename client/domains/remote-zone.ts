@@ -558,7 +558,12 @@ export class RemoteZone {
 
   #send(edge: EdgeEndpoint, body: Omit<ChangeBody, 'owner'>, signal?: AbortSignal) {
     const { domain, owner } = this.#log.id
-    const call = { params: { domain }, body: { owner, ...body, isBrief: true }, timeoutMs }
+    const call = {
+      params: { domain },
+      body: { owner, ...body, isBrief: true },
+      timeoutMs,
+      waitsIfLimited: true,
+    }
     return callEdge(edge, domainApi.change, { ...call, ...(signal && { signal }) })
   }
 }
