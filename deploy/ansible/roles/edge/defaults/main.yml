@@ -26,5 +26,5 @@ inxt_status_url: >-
   inxt_settings['http.port'] | default(8080) }}/inxt/status
 # systemd, or plain for hosts without it.
 inxt_service: "{{ 'systemd' if 'systemd' in inxt_host.stdout_lines else 'plain' }}"
-# Debian packages for Node.js, functions and key-value stores. Use an empty list on a system without apt.
+# Debian packages for Node.js, functions and key-value stores. A system without apt must have them already.
 inxt_packages: "{{ ['libatomic1'] + ([] if inxt_command_installs_service else ['bubblewrap', 'redis-tools']) }}"

@@ -1,11 +1,8 @@
 ---
-# The release comes first: the earlier one may refuse a new setting, and must be able to start again.
-- name: Install the release
-  ansible.builtin.import_tasks: release.yml
-
-# The module apt would first install its own Python library.
+# The release cannot run without these packages. The module apt would first install its own Python library.
 - name: Install the packages
   ansible.builtin.shell: |
+    command -v apt-get >/dev/null || exit 0
     dpkg -s {{ inxt_packages | map('quote') | join(' ') }} >/dev/null 2>&1 && exit
     apt-get update -q && apt-get install -qy --no-install-recommends {{ inxt_packages | map('quote') | join(' ') }}
   environment:
@@ -13,6 +10,10 @@
   register: inxt_apt
   changed_when: inxt_apt.stdout != ''
   when: inxt_packages | length > 0
+
+# The release precedes the settings: the earlier one may refuse a new setting, and must be able to start again.
+- name: Install the release
+  ansible.builtin.import_tasks: release.yml
 
 - name: Create the user and the folders of the service
   ansible.builtin.include_tasks: user.yml
