@@ -133,6 +133,15 @@ describe('a private network under systemd', () => {
     await allAnswer(`${site}note?put=first`, 'stored')
   })
 
+  // An upgrade goes back by itself only within one data format, so this one precedes the failing release.
+  test('the present release replaces the old one on both hosts, and saves their data', async () => {
+    await whileVisited(site, () => fleet.apply(archiveOf(version)))
+    assert.deepEqual(await versions(), [version, version])
+    await keepsNote()
+    for (const { machine } of fleet.hosts)
+      await machine.run('test -s /var/lib/inxt/.backup-upgrade/before/identity.pem; inxt network members')
+  })
+
   test('a release without HTTPS is undone on the first host, and does not reach the second', async () => {
     const name = `inxt-${version}-linux-x64`
     const broken = archiveOf(withoutHttps, fleet.shared)
@@ -146,17 +155,15 @@ describe('a private network under systemd', () => {
     assert.notEqual(code, 0)
     assert.deepEqual(Object.keys(changes), ['edge1'])
     const [restored, untouched] = await statuses()
-    assert.deepEqual([restored!.version, restored!.commit], [earlier.version, first!.commit])
+    assert.deepEqual([restored!.version, restored!.commit], [version, first!.commit])
     assert.deepEqual(untouched, second)
     await keepsNote()
   })
 
-  test('a working release replaces the old one on both hosts, and saves their data', async () => {
+  test('a working release then reaches both hosts', async () => {
     await whileVisited(site, () => fleet.apply(archiveOf(next)))
     assert.deepEqual(await versions(), [next, next])
     await keepsNote()
-    for (const { machine } of fleet.hosts)
-      await machine.run('test -s /var/lib/inxt/.backup-upgrade/before/identity.pem; inxt network members')
   })
 
   test('a second run changes nothing', () => changesNothingMore(archiveOf(next)))
