@@ -141,7 +141,7 @@ describe('file stores behind a proxy, with real clients', () => {
   test('edge: a save succeeds with the tag of a compressed response', async () => {
     const rules = { origins: { [`http://${origins.calendar}`]: { compress: true } } }
     await type(
-      `${program} origin calendar --rules ${await namespace.file('rules.json', JSON.stringify(rules))}`,
+      `${program} proxy calendar --rules ${await namespace.file('rules.json', JSON.stringify(rules))}`,
     )
     const url = `${fronts.edge('calendar')}/user/calendars/calendar/edge.ics`
     const fourth = await namespace.file('fourth.ics', event('edge', 'fourth'))
