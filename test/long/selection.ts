@@ -43,9 +43,7 @@ export function coversChange(
   changed: readonly string[],
   read: (path: string) => string | undefined,
 ): boolean {
-  const programs = `${suite.command} ${suite.preparation ?? ''}`
-    .split(' ')
-    .filter(word => word.endsWith('.ts'))
+  const programs = programsOf(suite)
   const imported = testFilesImportedBy(programs, read)
   // A suite's folder also holds files that it runs or reads without importing them.
   const ownFolder = posix.dirname(programs[0]!)
@@ -55,7 +53,12 @@ export function coversChange(
   return changed.some(path => imported.has(path) || isCovered(path) || isCovered(inLayer(path)))
 }
 
-function testFilesImportedBy(programs: readonly string[], read: (path: string) => string | undefined) {
+export function programsOf({ command, preparation = '' }: Suite): string[] {
+  return `${command} ${preparation}`.split(' ').filter(word => word.endsWith('.ts'))
+}
+
+/** Returns the programs too. */
+export function testFilesImportedBy(programs: readonly string[], read: (path: string) => string | undefined) {
   const found = new Set(programs)
   for (const file of found)
     for (const path of importsOf(file, read(file) ?? '')) if (path.startsWith('test/')) found.add(path)
