@@ -24,6 +24,7 @@ const samples = ['18.9.22.69', '193.0.6.139', '133.11.0.1']
 export function installedEdition(folder = join(import.meta.dirname, '..', '..', 'countries')) {
   const [name] = globSync('*.mmdb', { cwd: folder })
   if (name !== undefined) return { file: join(folder, name), builtAt: Number.parseInt(name, 10) }
+  // A test compares this date with that of the file.
   return { file: installedCountryFile(), builtAt: Date.parse('2026-06-01T20:32:58Z') }
 }
 
