@@ -248,6 +248,10 @@ export function lostIpv6Hint(isPrivate: boolean): string {
   return `The edge uses the address again when it returns. If it is permanently lost, ${repair}.`
 }
 
+/** `route` is the addresses of both edges, sorted and joined by a hyphen. */
+export const brokenRouteText = (route: string): string =>
+  `the route between ${route.replace('-', ' and ')} is broken`
+
 export const effectOf = (kind: ProblemKind): string => texts[kind].effect
 
 const causesMax = 3

@@ -13,7 +13,7 @@ import {
   targetText,
   targetTitle,
 } from '../health/api/target-text.ts'
-import type { Problems } from '../health/problems.ts'
+import { brokenRouteText, effectOf, type Problems } from '../health/problems.ts'
 import type { Peers } from '../host.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { PastProblem } from '../monitoring/api.ts'
@@ -171,8 +171,19 @@ export function missingEdges(peers: Peers, problems: Problems, met: Set<string>)
   })
 }
 
+/** Each route needs a row of its own, because the edge at its other end may have no other broken one. */
+function splitRoutes(problem: EdgeProblem): EdgeProblem[] {
+  if (problem.kind !== 'route') return [problem]
+  return problem.subjects!.map(route => ({
+    ...problem,
+    what: `${brokenRouteText(route)}: ${effectOf('route')}`,
+    subjects: [route],
+  }))
+}
+
 export function otherProblems(address: string, problems: Problems, targets: readonly TargetHealth[]) {
-  const ofEdge = problems.list().flatMap(({ kind, what, subjects = [] }): Sighting[] => {
+  const present = problems.list().flatMap(splitRoutes)
+  const ofEdge = present.flatMap(({ kind, what, subjects = [] }): Sighting[] => {
     if (['edge', 'errors', ...summaryKinds].includes(kind)) return []
     const edge = edgeOf(kind, address)
     const site = kind === 'pages' && subjects.length === 1 ? subjects[0] : undefined

@@ -20,7 +20,7 @@ import {
   targetHint,
   targetText,
 } from '../../health/api/target-text.ts'
-import type { Problems } from '../../health/problems.ts'
+import { brokenRouteText, type Problems } from '../../health/problems.ts'
 import { type End, endFinding, type Finding, isFilling, soonestOf } from '../../health/warnings.ts'
 import type { Network } from '../../live-network.ts'
 import type { RequestDetails } from '../../usage/traffic-counter.ts'
@@ -190,10 +190,11 @@ export class Watch {
       .registered()
       .filter(({ peer }) => broken.has(peer) && this.#relayedBefore.has(peer))
     this.#relayedBefore = new Set(broken.keys())
-    const ends = lasting.map(({ address }) => [address, this.#context.settings['edge.address']].sort())
+    const own = this.#context.settings['edge.address']
+    const routes = lasting.map(({ address }) => [address, own].sort().join('-'))
     problems.setAll(
       'route',
-      ends.map(([a, b]) => ({ subject: `${a}-${b}`, cause: `the route between ${a} and ${b} is broken` })),
+      routes.map(subject => ({ subject, cause: brokenRouteText(subject) })),
     )
   }
 
