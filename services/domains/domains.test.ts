@@ -43,13 +43,16 @@ async function open(folder: string, suffix = 'inxt') {
   const host = hostOnDisk(stack, folder, registry, network)
   const sites = { site: () => ({ contentCid: 'bafy', sequence: 3 }), serial: () => 1 }
   const settings = { ...host.settings, 'edge.suffix': suffix }
+  const logged: string[] = []
+  const log = { ...host.log, info: (_: object, what: string) => void logged.push(what) }
   const domains = await openDomains(
-    { ...host, settings, clock: realClock },
+    { ...host, settings, log, clock: realClock },
     sites,
     openDomainSockets(host.settings),
   )
   return {
     domains,
+    logged,
     meter: host.meter,
     names,
     changed: () => network.changed(),
@@ -93,6 +96,7 @@ test('saved domains are served at once and saved again', async t => {
   )
   const edge = await open(folder)
   const { domains } = edge
+  assert.deepEqual(edge.logged, ['watching custom domains'])
   assert.deepEqual(
     ['shop.example', 'www.shop.example', 'a.b.shop.example', 'example', 'xshop.example', 'gone.example'].map(
       domains.labelOf,

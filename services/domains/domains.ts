@@ -195,6 +195,8 @@ export async function openDomains(
   const warn = createWarning(host)
   let questions = 0
   const lost = new Set<string>()
+  const restored = new Set(state.restored.map(logKey))
+  let isStarting = true
   const running = runClaimMonitor({
     monitor,
     find: async domain => (isOfSuffix(domain) ? { kind: 'undelegated' } : await find(domain)),
@@ -203,7 +205,13 @@ export async function openDomains(
     onChanges(changes) {
       served.change(changes)
       for (const { domain, after } of changes) after === undefined ? lost.add(domain) : lost.delete(domain)
-      for (const change of changes) logChange(host, change, served.labelOf(change.domain))
+      for (const change of changes) {
+        const { domain, before, after } = change
+        const kind = after === undefined ? 'lost' : before === undefined ? 'gained' : 'changed'
+        meter.count(`domains.${kind}`)
+        if (isStarting && after && restored.has(logKey({ domain, owner: after.claim.owner }))) continue
+        log.info(factsOf(change, served.labelOf(domain)), changeTexts[kind])
+      }
       state.write()
     },
     onResult(domain) {
@@ -226,8 +234,8 @@ export async function openDomains(
     for (const domain of atEdges) if (monitor.status(domain) === undefined) atEdges.delete(domain)
     served.relabel()
   }
-  const restored = new Set(state.restored.map(logKey))
   readClaims(state.restored)
+  isStarting = false
   host.peers.onChange(() => readClaims())
   stack.defer(async () => {
     running.stop()
@@ -337,20 +345,15 @@ function monitorFrom(
   })
 }
 
-function logChange(
-  { log, meter }: BaseHost,
-  { domain, before, after }: Change<ClaimEntry>,
-  site: string | undefined,
-): void {
-  const word = after === undefined ? 'lost' : before === undefined ? 'gained' : 'changed'
-  meter.count(`domains.${word}`)
-  const what = {
-    lost: 'a domain is no longer served',
-    gained: 'serving a new domain',
-    changed: 'a domain changed',
-  }
+const changeTexts = {
+  lost: 'a domain is no longer served',
+  gained: 'serving a new domain',
+  changed: 'a domain changed',
+}
+
+function factsOf({ domain, before, after }: Change<ClaimEntry>, site: string | undefined): object {
   const hosts = after?.delegation.hosts.map(({ name }) => nameText(name))
-  log.info({ domain, owner: (after ?? before)!.claim.owner, site, hosts }, what[word])
+  return { domain, owner: (after ?? before)!.claim.owner, site, hosts }
 }
 
 /** Logs each problem once when it begins and once when it ends. */
