@@ -117,3 +117,13 @@ test('a bad response leaves the copy as it is, and no other file', async t => {
     assert.deepEqual(await readdir(folder), files)
   }
 })
+
+test('a server that hangs does not delay the list of another one', async t => {
+  const hanging = await downloadsFrom(t, () => {})
+  const working = await downloadsFrom(t, (_, response) => response.end(list))
+  for (const { downloads } of [hanging, working]) downloads[Symbol.dispose]()
+  using both = await openListDownloads([hanging.url, working.url], working.folder, silentLog)
+  await eventually('the second list arrives', async () => (await working.text()) === list)
+  assert.equal(await both.update(working.url), false)
+  assert.equal(both.problemOf(hanging.url), undefined, 'the first download has not timed out yet')
+})

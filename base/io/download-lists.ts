@@ -43,7 +43,7 @@ export interface DownloadOptions {
   /** Default: the system's look-up. */
   readonly resolveHost?: ResolveHost | undefined
   readonly objectionTo?: CheckUpdate
-  /** Called after a copy was replaced or confirmed. The next download waits for it. */
+  /** Called after a copy was replaced or confirmed. The next download from that server waits for it. */
   readonly onCheck?: (url: string) => Promise<void>
 }
 
@@ -86,7 +86,10 @@ export async function openListDownloads(
   const urls = [...new Set(sources.filter(isUrl))]
   const fileOf = (source: string): string => listFileOf(source, folder)
   const client = createHttpClient({ connectionsMax: 2, resolveHost: options.resolveHost })
-  const inTurn = createKeyedMutex()
+  const mutex = createKeyedMutex()
+  /** The lists of one server take turns, so a server that hangs delays only its own. */
+  const inTurn = <T>(url: string, task: () => Promise<T>): Promise<T> =>
+    mutex(URL.parse(url)?.host ?? '', task)
   const checks = new Map<string, number | undefined>()
   const failed = new Map<string, { readonly what: string; readonly retryAt: number }>()
   let isClosed = false
@@ -135,8 +138,9 @@ export async function openListDownloads(
     return isOld || failed.has(url) || !(await stateOf(fileOf(url)))?.size
   }
   const renew = async (): Promise<void> => {
-    for (const url of urls)
-      await inTurn('', async () => (await isDue(url)) && update(url)).catch(withoutFault)
+    await Promise.all(
+      urls.map(url => inTurn(url, async () => (await isDue(url)) && update(url)).catch(withoutFault)),
+    )
   }
 
   for (const url of urls) {
@@ -153,7 +157,7 @@ export async function openListDownloads(
     fileOf,
     problemOf: source => failed.get(source)?.what,
     checkedAt: source => checks.get(source),
-    update: url => inTurn('', () => update(url)),
+    update: url => inTurn(url, () => update(url)),
     [Symbol.dispose]() {
       isClosed = true
       stop?.()
