@@ -159,9 +159,23 @@ export async function scanFiles(folder: string, options: SelectionOptions = {}):
   const top = requireFolder(folder)
   const missing = options.include?.find(path => !existsSync(join(top, path)))
   if (missing !== undefined) throw new Fault('input/invalid', `${folder} contains no ${missing}`)
+  return scanSelected(top, createSelection(top, options))
+}
+
+/** Lists hidden, secret and ignored files too. Faults: config/unreadable, content/unsupported. */
+export async function scanAllFiles(folder: string): Promise<FolderScan> {
+  return scanSelected(requireFolder(folder), {
+    isIncluded: () => true,
+    isOmitted: () => false,
+    leadsToIncluded: () => true,
+    reasonToSkip: () => undefined,
+  })
+}
+
+async function scanSelected(top: string, selection: Selection): Promise<FolderScan> {
   const skipped: SkippedEntry[] = []
   const files = new Map<string, ScannedFile>()
-  const scan = { top, selection: createSelection(top, options), skipped, files, pause: createYield() }
+  const scan = { top, selection, skipped, files, pause: createYield() }
   const root = await scanWithin(scan, { path: '', target: '', source: top, above: [], onlyIncluded: false })
   return { root, files, bytes: bytesOf(files), skipped, sourcesElsewhere: [] }
 }
