@@ -1,6 +1,7 @@
 // Parses a JSON file that a person wrote and that contains passwords.
 
 import { Fault } from '../fault.ts'
+import { isObject } from '../schema.ts'
 import { keepLastKey, lineOfJsonError, parseJsonText } from '../text/json-with-comments.ts'
 
 /** The Fault config/invalid names the line. The parser's own error is dropped, because it quotes the text. */
@@ -12,7 +13,6 @@ export function parseSecretJson(text: string, file: string): Record<string, unkn
     const cause = text.trim() === '' ? 'the file is empty' : 'invalid JSON'
     throw new Fault('config/invalid', `${file}:${lineOfJsonError(text)}: ${cause}`)
   }
-  if (typeof json === 'object' && json !== null && !Array.isArray(json))
-    return json as Record<string, unknown>
+  if (isObject(json)) return json
   throw new Fault('config/invalid', `${file}:1: must be a JSON object`)
 }

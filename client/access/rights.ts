@@ -8,6 +8,7 @@ import {
   type Action,
   actions,
   hintForEnded,
+  mayRegisterAnyName,
   nameOf,
   refusalOf,
 } from '../../registry-contract/names/rights.ts'
@@ -62,8 +63,7 @@ export function publishingRefusal(
 ): string | undefined {
   const { isFree, roster } = rights
   if (!isFree) return rights.refusal(account, action)
-  const member = roster?.member(account.toLowerCase())
-  const mayRegister = roster === undefined || (member?.role === 'publisher' && !member.isRemoved)
+  const mayRegister = roster === undefined || mayRegisterAnyName(roster, account.toLowerCase())
   return mayRegister ? undefined : rights.refusal(account, 'publish')
 }
 

@@ -1,6 +1,6 @@
 // Finds out whether visitors are served and changes can be made, for `inxt doctor` and `inxt status`.
 
-import { type Fault, isFault } from '../../base/fault.ts'
+import { asFault, type Fault, isFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { checkOpenDelegation } from '../delegation/check-open-delegation.ts'
 import { type EdgeReport, edgeReports } from '../edges/status.ts'
@@ -180,11 +180,6 @@ function withEndpoint(changes: CheckResult, frozen: Obstacle | Fault | undefined
   if (frozen === undefined) return changes
   if (!isFault(frozen)) return changesFail('chain', frozen.what, frozen.hint)
   return changes.state === 'ok' ? unknown('changes', 'chain', frozen.message, frozen.hint) : changes
-}
-
-function asFault(error: unknown): Fault {
-  if (isFault(error)) return error
-  throw error
 }
 
 const withOnly = (site: string | undefined): ChosenHosts => ({ ...noHosts, sites: site ? [site] : [] })

@@ -1,6 +1,7 @@
 // Merges the sections `[context.NAME]` of `netlify.toml` that apply to a build into its top, as Netlify does.
 
 import { Fault } from '../../base/fault.ts'
+import { isObject } from '../../base/schema.ts'
 
 type Table = Readonly<Record<string, unknown>>
 
@@ -17,16 +18,13 @@ const buildKeys = [
   'publish',
 ]
 
-const isTable = (value: unknown): value is Table =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /** The branch's section takes precedence over the context's. Fault input/invalid for an unknown context. */
 export function withContext(
   { context: all, ...top }: Table,
   context: string,
   branch: string | undefined,
 ): { readonly config: Table; readonly sections: readonly string[] } {
-  const tables = isTable(all) ? all : {}
+  const tables = isObject(all) ? all : {}
   const names = Object.keys(tables)
   const matching = (name: string): string[] =>
     names.includes(name)
@@ -39,7 +37,7 @@ export function withContext(
   // A preview of a branch named "production" must not get the values of the live site.
   const ofBranch = branch === undefined || builtIn.includes(branch) ? [] : matching(branch)
   const sections = [...new Set([...matching(context), ...ofBranch])]
-  const own = sections.map(name => tables[name]).filter(isTable)
+  const own = sections.map(name => tables[name]).filter(isObject)
   return { config: own.map(asTop).reduce(merged, top), sections }
 }
 
@@ -56,7 +54,7 @@ function merged(first: Table, second: Table): Table {
   const changed = Object.entries(second).map(([key, value]) => {
     const before = Object.hasOwn(first, key) ? first[key] : undefined
     if (key === 'plugins' && Array.isArray(before)) return [key, before.concat(value)]
-    return [key, isTable(before) && isTable(value) ? merged(before, value) : value]
+    return [key, isObject(before) && isObject(value) ? merged(before, value) : value]
   })
   return { ...first, ...Object.fromEntries(changed) }
 }

@@ -30,6 +30,7 @@ import {
   fieldValue,
   type Handler,
   type IngressResponse,
+  withLength,
 } from '../../edge/semantics/message.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Lifecycle } from './edge-phase.ts'
@@ -177,11 +178,6 @@ export function createAdminHandler(
     if (path === '/status') await lifecycle.collect?.()
     return withLength(await handle(request))
   }
-}
-
-/** Without a length, clients would wait until the connection is closed. */
-function withLength(response: IngressResponse): IngressResponse {
-  return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
 }
 
 /** Browsers send Origin with every unsafe request, and a host name in Host after DNS rebinding. */

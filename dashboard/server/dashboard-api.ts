@@ -21,6 +21,7 @@ import {
   type Handler,
   type IngressRequest,
   type IngressResponse,
+  withLength,
 } from '../../edge/semantics/message.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
 import { answerForDevnet } from './devnet-api.ts'
@@ -110,8 +111,7 @@ export function createDashboard(
             if (isFault(error)) return faultJson(error)
             throw error
           })
-    if (response.sizeBytes === undefined) return response
-    return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
+    return withLength(response)
   }
   return { handler, [Symbol.asyncDispose]: () => visitor[Symbol.asyncDispose]() }
 }

@@ -300,6 +300,12 @@ export function emptyResponse(status: number, fields: readonly Field[]): Ingress
   return { status, fields, body: undefined, sizeBytes: 0 }
 }
 
+/** Adds Content-Length if the size is known. Without it, clients would wait until the connection is closed. */
+export function withLength(response: IngressResponse): IngressResponse {
+  if (response.sizeBytes === undefined) return response
+  return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
+}
+
 /** Converts a list in which names and values alternate, as Node.js gives them. */
 export function fieldsFromRaw(raw: readonly (string | Buffer)[]): Field[] {
   const text = (part: string | Buffer): string => (typeof part === 'string' ? part : part.toString('latin1'))

@@ -1,6 +1,7 @@
 // `_routes.json`, which frameworks write for Cloudflare Pages: the paths for which functions run. All others are files.
 
 import { Fault } from '../../base/fault.ts'
+import { isObject } from '../../base/schema.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { matchesParts } from '../../base/text/wildcard.ts'
 
@@ -33,8 +34,7 @@ export function parseRoutes(text: string): Invokes {
 function readJson(text: string): Record<string, unknown> {
   try {
     const json = parseJsonText(text, keepLastKey)
-    if (typeof json === 'object' && json !== null && !Array.isArray(json))
-      return json as Record<string, unknown>
+    if (isObject(json)) return json
   } catch (error) {
     throw invalid((error as Error).message)
   }

@@ -1,6 +1,7 @@
 // Converts `AdGuardHome.yaml` of any schema version. Later versions have moved keys, so each is read in all its places.
 
 import { parseIpNetwork } from '../../base/ip-address.ts'
+import { isObject } from '../../base/schema.ts'
 import { localNetworksWord } from '../../resolver/io/allowed-clients.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { privateReverseZones } from '../recursive/local-domains.ts'
@@ -9,7 +10,7 @@ import { convertRewrites, readRules } from './adguard-rules.ts'
 import { hoursIn, readServices } from './adguard-services.ts'
 import { Conversion, type Converted } from './conversion.ts'
 import { anyNetwork, blockingAddress, blockingOff, dhcpServer, type Problem } from './omissions.ts'
-import { isMapping, Section } from './section.ts'
+import { Section } from './section.ts'
 
 /** Keys without an effect on answers: those of the web interface, the process, caches and timeouts. */
 const ignored = {
@@ -64,9 +65,9 @@ const unsupported: Readonly<Record<string, Problem>> = {
 }
 
 export function isAdguardHome(content: unknown): boolean {
-  if (!isMapping(content)) return false
+  if (!isObject(content)) return false
   const dns = content['dns']
-  const hasUpstreams = isMapping(dns) && 'upstream_dns' in dns
+  const hasUpstreams = isObject(dns) && 'upstream_dns' in dns
   return hasUpstreams || ['schema_version', 'coredns', 'user_rules', 'filters'].some(key => key in content)
 }
 
@@ -211,7 +212,7 @@ function reportUnsupported(top: Section, dns: Section, conversion: Conversion): 
   // These sections have many more keys, which mean nothing without the feature.
   const isEnabled = (section: Section, key: string): boolean => {
     const value = section.value(key)
-    return new Section(isMapping(value) ? value : { enabled: value }, '', []).flag('enabled')
+    return new Section(isObject(value) ? value : { enabled: value }, '', []).flag('enabled')
   }
   if (isEnabled(top, 'dhcp')) {
     const leases = ' They are in data/leases.json of AdGuard Home; add their names to `localRecords`.'

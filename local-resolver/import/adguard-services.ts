@@ -1,9 +1,10 @@
 // Converts the blocked services of AdGuard Home. Its schedule names the times at which blocking pauses, and ours name
 // the times at which it applies.
 
+import { isObject } from '../../base/schema.ts'
 import { entriesMax, weekdays } from '../api/settings.ts'
 import type { Conversion, ImportedSettings } from './conversion.ts'
-import { isMapping, type Section } from './section.ts'
+import type { Section } from './section.ts'
 
 export type Services = Partial<Pick<ImportedSettings, 'blockServices' | 'schedules'>>
 
@@ -19,7 +20,7 @@ export function hoursIn(text: string): number | undefined {
 
 export function readServices(owner: Section, conversion: Conversion): Services {
   const key = 'blocked_services'
-  if (!isMapping(owner.value(key))) return { blockServices: idsIn(owner, key) }
+  if (!isObject(owner.value(key))) return { blockServices: idsIn(owner, key) }
   const section = owner.section(key)
   const blockServices = idsIn(section, 'ids')
   if (blockServices.length === 0) {

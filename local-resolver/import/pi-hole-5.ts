@@ -1,6 +1,7 @@
 // Converts a Teleporter export of Pi-hole 5: tables in JSON, `setupVars.conf`, `pihole-FTL.conf` and `dnsmasq.d`.
 
 import { Fault } from '../../base/fault.ts'
+import { isObject } from '../../base/schema.ts'
 import { Conversion, type Converted } from './conversion.ts'
 import { DnsmasqOptions } from './dnsmasq-options.ts'
 import { anyNetwork, blockingOff } from './omissions.ts'
@@ -15,7 +16,7 @@ import {
 } from './pi-hole.ts'
 import { type GravityTables, gravityTables } from './pi-hole-groups.ts'
 import { domainTypes } from './pi-hole-rules.ts'
-import { isMapping, Section } from './section.ts'
+import { Section } from './section.ts'
 
 /** Keys without an effect on answers. */
 const ignored = new RegExp(
@@ -104,7 +105,7 @@ function tablesIn(files: ExportFiles, archive: string): GravityTables | undefine
     if (text === undefined) return undefined
     try {
       const rows: unknown = JSON.parse(text)
-      if (Array.isArray(rows) && rows.every(isMapping)) return rows
+      if (Array.isArray(rows) && rows.every(isObject)) return rows
     } catch {
       // Reported below.
     }

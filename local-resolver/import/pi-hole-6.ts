@@ -1,5 +1,6 @@
 // Converts a Teleporter export of Pi-hole 6: `pihole.toml`, the tables of `gravity.db`, and `dnsmasq.d`.
 
+import { isObject } from '../../base/schema.ts'
 import { Conversion, type Converted } from './conversion.ts'
 import { DnsmasqOptions } from './dnsmasq-options.ts'
 import { anyNetwork, blockingOff } from './omissions.ts'
@@ -13,7 +14,7 @@ import {
   reportMissing,
 } from './pi-hole.ts'
 import type { GravityTables } from './pi-hole-groups.ts'
-import { isMapping, Section } from './section.ts'
+import { Section } from './section.ts'
 
 /** Keys without an effect on answers, and protections that the resolver always has. */
 const ignored = {
@@ -76,7 +77,7 @@ function addLocalNames(dns: Section, dnsmasq: DnsmasqOptions): void {
   dnsmasq.addHosts(dns.placeOf('hosts'), dns.texts('hosts'))
   if (dns.flag('expandHosts')) dnsmasq.add(dns.placeOf('expandHosts'), 'expand-hosts')
   // `domain` was a text before it became a table.
-  const table = isMapping(dns.value('domain')) ? dns.section('domain') : undefined
+  const table = isObject(dns.value('domain')) ? dns.section('domain') : undefined
   const domain = table?.text('name') ?? dns.text('domain')
   const isNeeded = dns.flag('domainNeeded')
   const isLocal = table?.flag('local', true) ?? isNeeded

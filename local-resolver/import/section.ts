@@ -1,15 +1,12 @@
 // One mapping in the settings of another program. A value of the wrong type is reported and counts as missing, and so
 // are the keys that nobody has read. Their values are never shown, because they may be secrets.
 
+import { isObject } from '../../base/schema.ts'
 import type { Omission } from './omissions.ts'
 
 const switches: Readonly<Record<string, boolean>> = {
   ...{ true: true, yes: true, on: true, 1: true },
   ...{ false: false, no: false, off: false, 0: false },
-}
-
-export function isMapping(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 export class Section {
@@ -21,7 +18,7 @@ export class Section {
 
   /** `prefix` comes before a key in its place, such as `dns.`. */
   constructor(value: unknown, prefix: string, omissions: Omission[]) {
-    this.#values = isMapping(value) ? value : {}
+    this.#values = isObject(value) ? value : {}
     this.#prefix = prefix
     this.#omissions = omissions
   }
@@ -103,7 +100,7 @@ export class Section {
   #child(key: string, value: unknown): Section {
     let child = this.#children.get(key)
     if (child === undefined) {
-      if (value !== undefined && value !== null && !isMapping(value)) this.unreadable(key)
+      if (value !== undefined && value !== null && !isObject(value)) this.unreadable(key)
       this.#children.set(key, (child = new Section(value, `${this.placeOf(key)}.`, this.#omissions)))
     }
     return child

@@ -18,6 +18,7 @@ import {
   type Handler,
   type IngressRequest,
   type IngressResponse,
+  withLength,
 } from '../../edge/semantics/message.ts'
 import { isThisMachine } from '../../resolver/io/allowed-clients.ts'
 import { resolverApi } from '../api/routes.ts'
@@ -96,7 +97,7 @@ export function createPageHandler(resolver: LocalResolver, pageFile: PageFile): 
       // The settings that the client has sent are invalid.
       return { ...faultJson(error), ...(error.code === 'config/invalid' && { status: 400 }) }
     })
-    return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
+    return withLength(response)
   }
 }
 

@@ -10,7 +10,15 @@ import { changeRefusal } from '../names/change-refusal.ts'
 import { isDeviceChange, newLinkHint } from '../names/devices.ts'
 import { domainOfSpelling } from '../names/domain-spelling.ts'
 import { isTaken, nameTaken } from '../names/member-names.ts'
-import { type Action, endOfInvitation, hintForEnded, may, refusalOf, type Target } from '../names/rights.ts'
+import {
+  type Action,
+  endOfInvitation,
+  hintForEnded,
+  may,
+  mayRegisterAnyName,
+  refusalOf,
+  type Target,
+} from '../names/rights.ts'
 import type { Roster } from '../names/roster.ts'
 import type { Team } from '../names/team.ts'
 import type { TeamChange } from '../names/team-change.ts'
@@ -154,11 +162,9 @@ function manage(request: Request): string {
 /** Every publisher can add names. A key can add those that it is for. */
 function register(request: Request, label: string | undefined): string {
   const { from } = request.call
-  const member = request.roster.member(from)
   const key = request.roster.key(from)
   const named = label ?? (key?.sites === 'all' ? undefined : key?.sites[0])
-  if (member?.role !== 'publisher' || member.isRemoved)
-    request.require('publish', { owner: from, label: named })
+  if (!mayRegisterAnyName(request.roster, from)) request.require('publish', { owner: from, label: named })
   return from
 }
 

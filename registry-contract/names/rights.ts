@@ -83,10 +83,15 @@ export function refusalOf(
   return scopeRefusal(action, target) ?? sponsorRefusal(roster, made.sponsor, action, target)
 }
 
-/** Whether the key may register a free name of a private network. Every publisher may, whatever their sites. */
-export function mayRegister(roster: Roster, key: string, label: string, now: number): boolean {
+/** Every publisher may register any free name, whatever their sites. Others need the right to publish it. */
+export function mayRegisterAnyName(roster: Roster, key: string): boolean {
   const member = roster.member(key)
-  if (member?.role === 'publisher' && !member.isRemoved) return true
+  return member?.role === 'publisher' && !member.isRemoved
+}
+
+/** Whether the key may register a free name of a private network. */
+export function mayRegister(roster: Roster, key: string, label: string, now: number): boolean {
+  if (mayRegisterAnyName(roster, key)) return true
   return rosterRefusal(roster, key, 'publish', { owner: nobody, label }, now) === undefined
 }
 

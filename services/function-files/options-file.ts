@@ -5,6 +5,7 @@
 import { Cron } from 'croner'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
+import { isObject } from '../../base/schema.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
@@ -102,10 +103,6 @@ export function parseOptions(text: string): FunctionOptions {
   if (errors.length > 0) throw invalid(errors)
   const routing = { pages: json['pages'] === true, answersRest: json['answersRest'] === true }
   return { ...json, ...routing, compatibilityFlags, crons, env, kv, secrets } as FunctionOptions
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isFlags(value: unknown): boolean {

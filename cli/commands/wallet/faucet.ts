@@ -19,7 +19,7 @@ import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { serveHttp } from '../../../edge/io/server.ts'
 import { faultJson, json } from '../../../edge/json-response.ts'
 import { collect } from '../../../edge/semantics/body.ts'
-import { bytesResponse, type Handler, type IngressResponse } from '../../../edge/semantics/message.ts'
+import { bytesResponse, type Handler, withLength } from '../../../edge/semantics/message.ts'
 import { tokenCalls } from '../../../registry-contract/deployment/contract-functions.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
@@ -123,8 +123,4 @@ function recipientIn(text: string): string {
   } catch {
     return ''
   }
-}
-
-function withLength(response: IngressResponse): IngressResponse {
-  return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
 }

@@ -6,7 +6,7 @@
 
 import type { Envelope } from '../../../base/api/chain.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { asFault, Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { alignedMs } from '../../../base/io/interval.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
@@ -509,9 +509,4 @@ export class Replica {
   #peerOf(key: string): ChainPeer | undefined {
     return this.#copy.peers().find(({ peerKey }) => peerKey === key)
   }
-}
-
-function asFault(error: unknown): Fault {
-  if (isFault(error)) return error
-  throw error
 }

@@ -1,8 +1,8 @@
 // Reads from an endpoint how much gas a call takes, and what gas costs.
 
-import { keccak_256 } from '@noble/hashes/sha3.js'
-import { toHex, utf8 } from '../../../base/bytes.ts'
+import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
+import { selector } from '../../built-in/call-data.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { knownChain } from '../../deployment/known-chains.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
@@ -30,8 +30,6 @@ export interface Fees {
 const feePerGasMax = 2_000 * 1e9
 /** Cap that some nodes put on an estimate unless the request has a limit (EIP-7825). */
 const usualGasMax = 2 ** 24
-
-const selector = (signature: string): string => `0x${toHex(keccak_256(utf8(signature)).subarray(0, 4))}`
 
 async function latestBlock(rpc: Rpc): Promise<{ baseFeePerGas?: unknown; gasLimit?: unknown }> {
   return (await rpc.call('eth_getBlockByNumber', ['latest', false])) ?? {}

@@ -4,6 +4,7 @@
 // are listed at once.
 
 import { Fault } from '../../../../base/fault.ts'
+import { isObject } from '../../../../base/schema.ts'
 import { type Application, type FurtherIngress, servicesMax, volumesMax, volumesOf } from '../application.ts'
 import { ignoredKeys } from './compose-ignored.ts'
 import { findFurtherIngresses, findIngress } from './compose-ingress.ts'
@@ -11,7 +12,7 @@ import { findLostIsolation, type LostIsolation } from './compose-isolation.ts'
 import { type FolderUse, readOptions } from './compose-options.ts'
 import { ComposeProject, type ProjectFiles } from './compose-project.ts'
 import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
-import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
+import { entriesOf, tableOf, textOf } from './compose-values.ts'
 
 export interface ComposeApplication
   extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance' | 'callers' | 'overlaps'> {

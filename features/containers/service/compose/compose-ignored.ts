@@ -1,6 +1,7 @@
 // Finds the keys of a Compose file that are accepted and have no effect, so that none is dropped silently.
 
-import { type ComposeObject, entriesOf, isObject, tableOf } from './compose-values.ts'
+import { isObject } from '../../../../base/schema.ts'
+import { type ComposeObject, entriesOf, tableOf } from './compose-values.ts'
 
 /** Keys of a service and of its `build` that concern only Docker's own tools. */
 export const toolKeys = ['labels', 'annotations', 'attach', 'develop', 'logging']

@@ -1,6 +1,7 @@
 // Finds the protection that Docker's networks and a reverse proxy give to services, and that a machine does not give.
 
-import { type ComposeObject, entriesOf, isObject, isOn, tableOf } from './compose-values.ts'
+import { isObject } from '../../../../base/schema.ts'
+import { type ComposeObject, entriesOf, isOn, tableOf } from './compose-values.ts'
 
 export interface LostIsolation {
   /** Path of the key in the file. */

@@ -1,11 +1,12 @@
 // Reads what a service of a Compose file mounts: volumes, files beside the Compose file, secrets and configs.
 
 import { createHash } from 'node:crypto'
+import { isObject } from '../../../../base/schema.ts'
 import { type Volume, volumePattern } from '../application.ts'
 import type { TmpfsOptions } from '../tmpfs-options.ts'
 import type { ComposeProject } from './compose-project.ts'
 import { readTmpfsOptions, tmpfsWordsOf } from './compose-tmpfs.ts'
-import { type ComposeObject, entriesOf, isObject, isOn, tableOf, textOf } from './compose-values.ts'
+import { type ComposeObject, entriesOf, isOn, tableOf, textOf } from './compose-values.ts'
 
 /** A user's file, folder or inline text that is copied to the machine. */
 export interface ComposeCopy {

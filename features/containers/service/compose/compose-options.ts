@@ -1,5 +1,6 @@
 // Reads `x-inxt`, the part of a Compose file that says which machines may run it and what answers visitors.
 
+import { isObject } from '../../../../base/schema.ts'
 import {
   callersMax,
   countMax,
@@ -9,7 +10,7 @@ import {
   isApplicationName,
   waitsForCopy,
 } from '../application.ts'
-import { isObject, isOn, listOf, tableOf, textOf } from './compose-values.ts'
+import { isOn, listOf, tableOf, textOf } from './compose-values.ts'
 
 /** A `volume` begins with the files of the folder. A `copy` loses what the service writes. */
 export type FolderUse = 'volume' | 'copy'

@@ -1,5 +1,6 @@
 // Reads one service of a Compose file.
 
+import { isObject } from '../../../../base/schema.ts'
 import {
   isApplicationName,
   memoryBytesMin,
@@ -24,7 +25,6 @@ import {
   definedPairs,
   durationMs,
   entriesOf,
-  isObject,
   isOn,
   listOf,
   pairsOf,

@@ -1,10 +1,8 @@
 // The forms in which Compose files write values.
 
-export type ComposeObject = Readonly<Record<string, unknown>>
+import { isObject } from '../../../../base/schema.ts'
 
-export function isObject(value: unknown): value is ComposeObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
+export type ComposeObject = Readonly<Record<string, unknown>>
 
 /** Converts numbers and booleans to strings too. */
 export function textOf(value: unknown): string | undefined {
