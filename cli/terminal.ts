@@ -56,8 +56,7 @@ function stepPrinter(stream: NodeJS.WriteStream, paint: Terminal['paint']): OnPr
     return { startedAt: performance.now(), status, spinner: showStatus(stream, status) }
   }
   return ({ step: id, title, state, share }) => {
-    const step = running.get(id) ?? start()
-    running.set(id, step)
+    const step = running.getOrInsertComputed(id, () => start())
     step.status.title = printableText(title)
     step.status.share = share
     if (state === 'running') return

@@ -29,8 +29,7 @@ export function createKeyedSemaphore(options: { takenMax: number; waitingMax: nu
   return {
     async take(key, signal) {
       signal.throwIfAborted()
-      let state = states.get(key)
-      if (state === undefined) states.set(key, (state = { taken: 0, queue: [] }))
+      const state = states.getOrInsert(key, { taken: 0, queue: [] })
       if (state.taken < options.takenMax) {
         state.taken++
         return once(key, state)

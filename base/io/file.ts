@@ -181,9 +181,7 @@ export function unreadable(path: string, cause: unknown, hint?: string): Fault {
 
 function cleanOnce(folder: string): Promise<void> {
   // A file that cannot be removed costs some disk space, nothing else.
-  const cleaning = cleanups.get(folder) ?? clean(folder).catch(() => {})
-  cleanups.set(folder, cleaning)
-  return cleaning
+  return cleanups.getOrInsertComputed(folder, () => clean(folder).catch(() => {}))
 }
 
 /** Removes temporary files of dead processes. Files with our own pid predate our first write. */

@@ -133,8 +133,7 @@ async function obstacleForTeam(session: DomainSession): Promise<Fault | undefine
       })
     return undefined
   }
-  if (!obstacles.has(chain)) obstacles.set(chain, find())
-  return obstacles.get(chain)
+  return obstacles.getOrInsertComputed(chain, () => find())
 }
 
 export function passphrasesOf({ keyPassphrase }: KeyChoices): KeyPassphrases {

@@ -100,8 +100,7 @@ export function outermostMatch(matches: (path: string) => boolean): (path: strin
   const ofFolders = new Map([['', '']])
   return function find(path): string {
     const parent = path.slice(0, path.lastIndexOf('/', path.length - 2) + 1)
-    if (!ofFolders.has(parent)) ofFolders.set(parent, find(parent))
-    return ofFolders.get(parent) || (matches(path) ? path : '')
+    return ofFolders.getOrInsertComputed(parent, () => find(parent)) || (matches(path) ? path : '')
   }
 }
 

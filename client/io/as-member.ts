@@ -35,8 +35,7 @@ export async function wayAsMember(chain: OpenChain, edge: EdgeEndpoint): Promise
 
 /** Like `wayAsMember`, for a route that needs the grant on every network. */
 export async function wayWithGrant(chain: OpenChain, edge: EdgeEndpoint): Promise<Way | undefined> {
-  if (!ways.has(chain)) ways.set(chain, openWay(chain))
-  return (await ways.get(chain))?.(edge)
+  return (await ways.getOrInsertComputed(chain, () => openWay(chain)))?.(edge)
 }
 
 async function openWay(chain: OpenChain): Promise<WayTo | undefined> {

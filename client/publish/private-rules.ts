@@ -43,8 +43,7 @@ export function withPrivateRules(site: Site, get: GetBlock, roots: readonly CID[
 }
 
 async function keyOf({ chain, edges, name }: Site, root: CID, id: string): Promise<Uint8Array> {
-  const known = knownKeys.get(chain) ?? new Map<string, Uint8Array>()
-  knownKeys.set(chain, known)
+  const known = knownKeys.getOrInsert(chain, new Map())
   const ask = async (at: EdgeEndpoint): Promise<Uint8Array> => {
     const way = await wayWithGrant(chain, at)
     if (way === undefined)

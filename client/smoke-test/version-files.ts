@@ -26,8 +26,7 @@ export function versionFiles(get: GetBlock, root: CID): VersionFiles {
   const blocks = new Map<string, ReturnType<GetBlock>>()
   const cached: GetBlock = cid => {
     const key = formatCid(cid)
-    if (!blocks.has(key)) blocks.set(key, get(cid))
-    return blocks.get(key)!
+    return blocks.getOrInsertComputed(key, () => get(cid))
   }
   return {
     read: path => readSiteFile(cached, root, path, fileLimits.text),

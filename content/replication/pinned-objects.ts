@@ -147,8 +147,7 @@ export class PinnedObjects {
 
   #ownerOf(root: CID): CID {
     const key = formatCid(root)
-    if (!this.#owners.has(key)) this.#owners.set(key, cidOf(rawCodec, utf8(`${this.#space} ${key}`)))
-    return this.#owners.get(key)!
+    return this.#owners.getOrInsertComputed(key, () => cidOf(rawCodec, utf8(`${this.#space} ${key}`)))
   }
 
   #requireRoom(): void {

@@ -60,11 +60,10 @@ export class NetworkAnswers {
     const shown = this.#options.isTeamAddress ? publicStatus : undefined
     for (const [reader, { at }] of this.#asked) if (now - at > keptMs) this.#asked.delete(reader)
     const reader = currentReader()
-    const asked = this.#asked.get(reader) ?? {
+    const asked = this.#asked.getOrInsertComputed(reader, () => ({
       at: now,
       overview: this.#findNetwork().then(network => networkOverview(network, shown)),
-    }
-    this.#asked.set(reader, asked)
+    }))
     return asked.overview
   }
 

@@ -85,10 +85,7 @@ function createStore(options: RecordFileOptions, database: DatabaseSync, walPath
   return {
     *load() {
       const known = new Map<string, string>() // one string per publisher instead of one per row
-      const once = (text: string): string => {
-        if (!known.has(text)) known.set(text, text)
-        return known.get(text)!
-      }
+      const once = (text: string): string => known.getOrInsert(text, text)
       for (const row of all.iterate()) yield listedIn(row, once)
     },
     write({ row, record, attribution: { proofHeight, owner } }) {

@@ -43,8 +43,7 @@ export function sealBox(plaintext: Uint8Array, to: Uint8Array, purpose: string):
 export function openSealedBox(box: Uint8Array, identity: KeyObject, purpose: string): Uint8Array {
   if (box.length < keyBytes + tagBytes) throw unreadable()
   const ephemeral = box.subarray(0, keyBytes)
-  const own = privateKeys.get(identity) ?? privateX25519(identity)
-  privateKeys.set(identity, own)
+  const own = privateKeys.getOrInsertComputed(identity, () => privateX25519(identity))
   const ownPublic = publicBytesOf(createPublicKey(own))
   try {
     const key = cipherKey(own, ephemeral, concatBytes([ephemeral, ownPublic]), purpose)

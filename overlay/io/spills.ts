@@ -43,8 +43,7 @@ export class Spills {
       key,
       stream.once('close', () => this.#streams.delete(key)),
     )
-    const advance = this.#advances.get(peer) ?? { bytes: 0 }
-    this.#advances.set(peer, advance)
+    const advance = this.#advances.getOrInsert(peer, { bytes: 0 })
     stream.route = {
       advance,
       open: () => this.#channel.connect(peer, service, `${other} ${id}`, { isBulk: 'only' }),

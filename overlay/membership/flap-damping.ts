@@ -50,8 +50,7 @@ export class Damping {
 
   /** Counts a new accusation. Returns true if it damps the member. */
   accuse({ id, accuser, incarnation }: Accusation, now: number): boolean {
-    const accusers = this.#accusers.get(id) ?? new Map<PeerId, LastAccusation>()
-    this.#accusers.set(id, accusers)
+    const accusers = this.#accusers.getOrInsert(id, new Map())
     accusers.delete(accuser)
     if (accusers.size >= accusersMax) accusers.delete(accusers.keys().next().value!)
     accusers.set(accuser, { incarnation, at: now })

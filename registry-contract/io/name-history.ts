@@ -88,10 +88,8 @@ export async function nameHistory(
   const changes = await readChanges(rpc, addresses, node, help)
   const timeless = changes.length - timesMax
   const times = new Map<number, Promise<number>>()
-  const timeOf = (block: number): Promise<number> => {
-    if (!times.has(block)) times.set(block, blockTime(rpc, block))
-    return times.get(block)!
-  }
+  const timeOf = (block: number): Promise<number> =>
+    times.getOrInsertComputed(block, () => blockTime(rpc, block))
   return Promise.all(
     changes.map(async (change, i) => {
       return { ...change, blockAt: i < timeless ? 0 : await timeOf(change.blockNumber) }

@@ -271,8 +271,7 @@ const ids = new WeakMap<SignedChange, string>()
 
 /** Several steps need the id of a change, and hashing a large one takes milliseconds. */
 export function idOfSigned(signed: SignedChange): string {
-  if (!ids.has(signed)) ids.set(signed, idOf(signed.body))
-  return ids.get(signed)!
+  return ids.getOrInsertComputed(signed, () => idOf(signed.body))
 }
 
 /** Returns the text that a wallet (EIP-191) or a key signs. */

@@ -23,8 +23,7 @@ function estimate(body: string): number {
 }
 
 export function memoryOfChange(signed: SignedChange): number {
-  if (!known.has(signed)) known.set(signed, estimate(signed.body))
-  return known.get(signed)!
+  return known.getOrInsertComputed(signed, () => estimate(signed.body))
 }
 
 export function memoryOfChanges(changes: Iterable<SignedChange>): number {

@@ -144,12 +144,7 @@ function privateObject(algorithm: Algorithm, secret: Uint8Array): KeyObject {
 const objects = new WeakMap<PublicKey, KeyObject | 'invalid'>()
 
 function publicObject(key: PublicKey): KeyObject | 'invalid' {
-  let object = objects.get(key)
-  if (object === undefined) {
-    object = parsePublicKey(key.algorithm, key.bytes) ?? 'invalid'
-    objects.set(key, object)
-  }
-  return object
+  return objects.getOrInsertComputed(key, () => parsePublicKey(key.algorithm, key.bytes) ?? 'invalid')
 }
 
 /**

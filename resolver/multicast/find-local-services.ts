@@ -112,8 +112,7 @@ export class LinkBrowser {
     const due: Question[] = []
     for (const [key, question] of wanted) {
       if (due.length >= questionsMax) break
-      const schedule = this.#schedules.get(key) ?? { nextAt: now, intervalMs: firstIntervalMs }
-      this.#schedules.set(key, schedule)
+      const schedule = this.#schedules.getOrInsert(key, { nextAt: now, intervalMs: firstIntervalMs })
       if (schedule.nextAt > now) continue
       due.push(question)
       schedule.nextAt = now + schedule.intervalMs

@@ -42,8 +42,7 @@ export class WantedZone {
 
   set(name: string, type: string): WantedSet {
     const sets = this.#at(name)
-    if (!sets.has(type)) sets.set(type, { name, type, shown: [], wanted: [], operations: [] })
-    return sets.get(type)!
+    return sets.getOrInsert(type, { name, type, shown: [], wanted: [], operations: [] })
   }
 
   /** Without a type, it applies to all sets of the name but those that a zone cannot lose. */

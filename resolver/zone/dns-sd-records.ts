@@ -68,8 +68,7 @@ export function createServiceNodes(
   }
   const pointers = new Map<Name, Map<Name, Name>>()
   const point = (from: Name, to: Name): void => {
-    const targets = pointers.get(foldCase(from)) ?? new Map<Name, Name>()
-    pointers.set(foldCase(from), targets)
+    const targets = pointers.getOrInsert(foldCase(from), new Map())
     if (!targets.has(foldCase(to))) targets.set(foldCase(to), to)
   }
   const fitting = instances.filter(instance => isShort(instance, site))

@@ -442,8 +442,7 @@ export class ChangeLogs {
   }
 
   #open(file: string): LogFile {
-    if (!this.#files.has(file)) this.#files.set(file, new LogFile(file))
-    return this.#files.get(file)!
+    return this.#files.getOrInsertComputed(file, () => new LogFile(file))
   }
 
   async #restore(file: string): Promise<void> {

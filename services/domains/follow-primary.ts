@@ -105,9 +105,7 @@ export class PrimaryFollower {
   }
 
   #stateOf(domain: string): State {
-    const state = this.#states.get(domain) ?? { dueAt: 1, isRunning: false, problem: undefined }
-    this.#states.set(domain, state)
-    return state
+    return this.#states.getOrInsert(domain, { dueAt: 1, isRunning: false, problem: undefined })
   }
 
   async #refresh(domain: string, candidates: readonly string[], state: State): Promise<void> {
@@ -130,14 +128,12 @@ export class PrimaryFollower {
   }
 
   #pull(domain: string): Promise<void> {
-    const queued =
-      this.#queued.get(domain) ??
+    return this.#queued.getOrInsertComputed(domain, () =>
       this.#mutex(domain, () => {
         this.#queued.delete(domain)
         return this.#transfer(domain)
-      })
-    this.#queued.set(domain, queued)
-    return queued
+      }),
+    )
   }
 
   async #transfer(domain: string): Promise<void> {

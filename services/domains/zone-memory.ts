@@ -23,8 +23,7 @@ export function zoneMemoryMax({ memoryBytes, heapBytes } = memoryLimits()): numb
 const known = new WeakMap<ChangeLog, number>()
 
 export function memoryOfLog(log: ChangeLog): number {
-  if (!known.has(log)) known.set(log, memoryOfChanges(log.changes.map(({ signed }) => signed)))
-  return known.get(log)!
+  return known.getOrInsertComputed(log, () => memoryOfChanges(log.changes.map(({ signed }) => signed)))
 }
 
 export function noMemoryFor(domain: string): Fault {

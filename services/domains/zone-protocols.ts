@@ -89,10 +89,8 @@ export class ZoneProtocols {
   }
 
   wrap(respond: Respond): DnsHandlers {
-    const transfersOf = ({ id: { domain } }: ChangeLog): TransferHandler => {
-      if (!this.#handlers.has(domain)) this.#handlers.set(domain, this.#createHandler(domain, respond))
-      return this.#handlers.get(domain)!
-    }
+    const transfersOf = ({ id: { domain } }: ChangeLog): TransferHandler =>
+      this.#handlers.getOrInsertComputed(domain, () => this.#createHandler(domain, respond))
     return {
       respond: (packet, client, transport) => {
         const log = isForPrimary(packet) ? this.#logOf(packet) : undefined

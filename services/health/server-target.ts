@@ -36,12 +36,7 @@ export function sharingProbes(probe: ProbeServer): ProbeServer {
   return (server, check) => {
     const asked = isHttp(check) ? [check.host ?? server.host, server.mayAskAddress] : []
     const key = JSON.stringify([server.address, server.port, checkText(check), asked])
-    if (!running.has(key))
-      running.set(
-        key,
-        probe(server, check).finally(() => running.delete(key)),
-      )
-    return running.get(key)!
+    return running.getOrInsertComputed(key, () => probe(server, check).finally(() => running.delete(key)))
   }
 }
 

@@ -82,12 +82,7 @@ export class SiteTargets {
           log.error({ err, site: label }, 'reading the targets of a site failed because of a bug')
       }
     }
-    if (!this.#loading.has(label))
-      this.#loading.set(
-        label,
-        read().finally(() => this.#loading.delete(label)),
-      )
-    return this.#loading.get(label)
+    return this.#loading.getOrInsertComputed(label, () => read().finally(() => this.#loading.delete(label)))
   }
 
   #set(label: string, loaded: Loaded | undefined): void {

@@ -80,8 +80,7 @@ export class VerdictExchange {
     for (const [id, { state, reason: full, isServing = false }] of verdicts.slice(0, reportedMax)) {
       const reason = groups.size < reasonsMax ? full : ''
       const key = `${state} ${isServing} ${reason}`
-      if (!groups.has(key)) groups.set(key, { state, reason, isServing, ids: '' })
-      groups.get(key)!.ids += id
+      groups.getOrInsert(key, { state, reason, isServing, ids: '' }).ids += id
     }
     const next = [...groups.values()]
     if (JSON.stringify(next) === JSON.stringify(this.#report)) return
@@ -104,8 +103,7 @@ export class VerdictExchange {
   }
 
   #otherAt(peer: string): Other {
-    if (!this.#others.has(peer)) this.#others.set(peer, { told: 0, isTelling: false, retryAt: 0 })
-    return this.#others.get(peer)!
+    return this.#others.getOrInsert(peer, { told: 0, isTelling: false, retryAt: 0 })
   }
 
   async #tell(peer: string, other: Other): Promise<void> {

@@ -354,8 +354,7 @@ export class ReplicatedValues {
       const replicas = this.#replicasOf(site)
       // Its edges are not known yet.
       if (replicas.length === 0) isComplete = false
-      const copied = this.#copiedTo.get(site) ?? new Set()
-      this.#copiedTo.set(site, copied)
+      const copied = this.#copiedTo.getOrInsert(site, new Set())
       for (const replica of replicas.filter(replica => replica !== self && !copied.has(replica))) {
         // The mark comes first, so that a write that fails during the copy can remove it.
         copied.add(replica)

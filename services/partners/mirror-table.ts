@@ -62,9 +62,9 @@ export class MirrorTable {
   rulesOf(label: string): PackedRules | undefined {
     const site = this.sites.get(label)
     if (site === undefined || site.rules.length === 0) return undefined
-    if (!packed.has(site))
-      packed.set(site, packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, rule))))
-    return packed.get(site)
+    return packed.getOrInsertComputed(site, () =>
+      packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, rule))),
+    )
   }
 
   /** Calls `action` when `sites` or `domains` have changed, with the present and the former labels. */

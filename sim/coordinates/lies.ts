@@ -23,8 +23,7 @@ export function lies(kind: 'random' | 'repulsion', liars: number): Lies {
   const positions = new Map<number, number[]>()
   const pointOf = (from: number, random: Random): number[] => {
     if (kind === 'random') return somewhere(random)
-    if (!positions.has(from)) positions.set(from, somewhere(random))
-    return positions.get(from)!
+    return positions.getOrInsertComputed(from, () => somewhere(random))
   }
   return {
     liars,

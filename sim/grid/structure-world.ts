@@ -63,11 +63,7 @@ export class StructureWorld extends VirtualTime {
     this.#byId = new Map(this.nodes.map(node => [node.id, node]))
   }
 
-  readonly gridKeyOf = (key: string): string => {
-    const bits = this.#gridKeys.get(key) ?? gridKeyOf(key)
-    this.#gridKeys.set(key, bits)
-    return bits
-  }
+  readonly gridKeyOf = (key: string): string => this.#gridKeys.getOrInsertComputed(key, () => gridKeyOf(key))
 
   /** Starts a peer with only the records in its store. */
   start(node: SimulatedNode): void {

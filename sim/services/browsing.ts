@@ -67,11 +67,7 @@ export function simulateBrowsing(options: BrowsingOptions): BrowsingResult {
   assert(proxies >= peersPerPartitionMin && count > 0, 'there are proxies and services')
   const random = seededRandom(seed)
   const gridKeys = new Map<string, GridKey>()
-  const keyOf = (key: string): GridKey => {
-    const known = gridKeys.get(key) ?? gridKeyOf(key)
-    gridKeys.set(key, known)
-    return known
-  }
+  const keyOf = (key: string): GridKey => gridKeys.getOrInsertComputed(key, () => gridKeyOf(key))
   const all = Array.from({ length: count }, (_, i) => createService(i, proxies, Number.NEGATIVE_INFINITY))
   const trie = new Trie({
     seed,

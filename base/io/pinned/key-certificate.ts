@@ -46,12 +46,9 @@ export function keyCertificate(key: KeyObject): Certificate {
 
 /** Returns TLS options for both sides. No CA is involved: `remoteKeyOf` identifies the peer. */
 export function pinnedOptions(key: KeyObject) {
-  if (!contexts.has(key))
-    contexts.set(
-      key,
-      createSecureContext({ ...tlsOptions(keyCertificate(key)), minVersion: 'TLSv1.3', ca: [] }),
-    )
-  const secureContext = contexts.get(key)!
+  const secureContext = contexts.getOrInsertComputed(key, () =>
+    createSecureContext({ ...tlsOptions(keyCertificate(key)), minVersion: 'TLSv1.3', ca: [] }),
+  )
   return { secureContext, ALPNProtocols: [pinnedProtocol], requestCert: true, rejectUnauthorized: false }
 }
 

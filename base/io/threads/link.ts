@@ -182,8 +182,7 @@ export class Link {
     const [, id, name, question] = message
     const handler = this.#handlers.get(name)
     if (handler === undefined) {
-      if (!this.#early.has(name)) this.#early.set(name, [])
-      this.#early.get(name)!.push(message)
+      this.#early.getOrInsert(name, []).push(message)
     } else if (id === 0) void handler(question as never, new IncomingCall(this))
     else void this.#answer(id, handler, question)
   }

@@ -73,8 +73,7 @@ export class Reconciler {
   /** Takes over containers that an earlier process has left. With volumes, they get traffic once the lease is back. */
   adopt(running: Running): void {
     const { name, tenure, application } = running
-    const one = this.#hosted.get(name) ?? new Hosted(name)
-    this.#hosted.set(name, one)
+    const one = this.#hosted.getOrInsertComputed(name, () => new Hosted(name))
     this.#scheduleRound()
     // The edge stopped while two versions were running side by side.
     if (one.running !== undefined) return void running.instance.stop().catch(err => this.#logBug(name, err))

@@ -81,8 +81,7 @@ export function createLinkPublisher(options: LinkPublisherOptions): LinkPublishe
         const key = JSON.stringify([service.type, offer.name.toLowerCase(), offer.hosts, offer.port])
         if (present.has(key)) continue // two interfaces in one network
         present.add(key)
-        const entry = published.get(key) ?? { renewAt: 0, isRefused: false, offer: '' }
-        published.set(key, entry)
+        const entry = published.getOrInsert(key, { renewAt: 0, isRefused: false, offer: '' })
         const text = JSON.stringify(offer)
         if (entry.renewAt <= now() || entry.offer !== text)
           entry.publishing = publish(service.type, offer, entry)

@@ -40,8 +40,7 @@ export class TunnelConnections<Connection extends Waiting> {
       taker(connection)
       return
     }
-    const entries = this.#names.get(name) ?? []
-    this.#names.set(name, entries)
+    const entries = this.#names.getOrInsert(name, [])
     const cancel = this.#after(unusedMs, () => {
       this.remove(name, connection)
       connection.destroy()
@@ -72,8 +71,7 @@ export class TunnelConnections<Connection extends Waiting> {
       return Promise.resolve(newest.connection)
     }
     return new Promise(resolve => {
-      const takers = this.#takers.get(name) ?? []
-      this.#takers.set(name, takers)
+      const takers = this.#takers.getOrInsert(name, [])
       const taker = (connection: Connection | undefined): void => {
         cancel()
         const at = takers.indexOf(taker)

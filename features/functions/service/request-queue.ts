@@ -26,8 +26,7 @@ export class RequestQueue {
   /** Returns true if a slot is free, or else resolves to whether one became free in time. Then call `release`. */
   acquire(client: string): true | Promise<boolean> {
     if (this.#slots.acquire(client)) return true
-    const own = this.#waiting.get(client) ?? new Set()
-    this.#waiting.set(client, own)
+    const own = this.#waiting.getOrInsert(client, new Set())
     return new Promise(resolve => {
       const end = (hasSlot: boolean): void => {
         cancel()

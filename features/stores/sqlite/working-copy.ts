@@ -63,9 +63,7 @@ export class WorkingCopy {
 
   /** Returns a statement of the edge. Run it outside of `asSite`. */
   own(sql: string): StatementSync {
-    const statement = this.#own.get(sql) ?? this.sqlite.prepare(sql)
-    this.#own.set(sql, statement)
-    return statement
+    return this.#own.getOrInsertComputed(sql, () => this.sqlite.prepare(sql))
   }
 
   /** Applies the rules for sites to the statements that `action` prepares and runs. */

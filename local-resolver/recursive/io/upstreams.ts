@@ -162,12 +162,9 @@ export class Upstreams {
   }
 
   #open(text: string): OpenForwarder {
-    let forwarder = this.#opened.get(text)
-    if (forwarder === undefined) {
-      forwarder = openForwarder(text, this.lookUp, this.link.forwarders.get(text))
-      this.#opened.set(text, forwarder)
-    }
-    return forwarder
+    return this.#opened.getOrInsertComputed(text, () =>
+      openForwarder(text, this.lookUp, this.link.forwarders.get(text)),
+    )
   }
 }
 

@@ -28,11 +28,10 @@ export async function privateKeyOf(key: WalletKey): Promise<Uint8Array> {
  */
 export async function devnetAccount({ mnemonic, account }: DevnetKey): Promise<HDNodeWallet> {
   const { HDNodeWallet } = await import('ethers/wallet')
-  const keys = known.get(mnemonic) ?? {
+  const keys = known.getOrInsertComputed(mnemonic, () => ({
     parent: HDNodeWallet.fromPhrase(mnemonic, undefined, `m/44'/60'/0'/0`),
     accounts: new Map(),
-  }
-  known.set(mnemonic, keys)
+  }))
   const wallet = keys.accounts.get(account) ?? keys.parent.deriveChild(account)
   keys.accounts.set(account, wallet)
   return wallet

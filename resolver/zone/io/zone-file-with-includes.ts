@@ -25,8 +25,7 @@ export interface ZoneFileRecords extends ZoneRecords {
 export function readZoneFile(file: string, apex: Name, known?: string): ZoneFileRecords | undefined {
   const contents = new Map<string, Buffer>()
   const read = (path: string): string => {
-    const content = contents.get(path) ?? zoneFileContent(path)
-    contents.set(path, content)
+    const content = contents.getOrInsertComputed(path, () => zoneFileContent(path))
     return content.toString('latin1')
   }
   const text = read(file)

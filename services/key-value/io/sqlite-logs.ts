@@ -68,11 +68,7 @@ export async function openSqliteLogs(
   const { path, damage } = options
   const logs = new Map<string, SqliteLog>()
   const listeners: (() => void)[] = []
-  const of = (space: string): SqliteLog => {
-    const log = logs.get(space) ?? new SqliteLog(file, space)
-    logs.set(space, log)
-    return log
-  }
+  const of = (space: string): SqliteLog => logs.getOrInsertComputed(space, () => new SqliteLog(file, space))
   const spaces = (): string[] =>
     [...logs].flatMap(([space, { pointer, state }]) => (pointer || state ? [space] : []))
   const file: File = new LogFile(options, {

@@ -176,9 +176,7 @@ function measureSpace(database: DatabaseSync) {
   let written = 0
   const space = {
     of(site: string): number {
-      const bytes = known.get(site) ?? Number(all.get(site)!['bytes'])
-      known.set(site, bytes)
-      return bytes
+      return known.getOrInsertComputed(site, () => Number(all.get(site)!['bytes']))
     },
     /** The result includes a key that has expired and was not removed yet. */
     ofKey: (site: string, key: Uint8Array) => (one.get(site, key) ?? missing) as typeof missing,

@@ -51,8 +51,7 @@ async function hashFiles(archive: string): Promise<Map<string, string[]>> {
       const [entry = '', ...parts] = name.split('/').filter(part => part !== '.' && part !== '')
       const hash = createHash('sha256').update(JSON.stringify([parts, type, mode, linkname]))
       for await (const bytes of stream) hash.update(bytes as Uint8Array)
-      if (!hashes.has(entry)) hashes.set(entry, [])
-      hashes.get(entry)!.push(hash.digest('base64'))
+      hashes.getOrInsert(entry, []).push(hash.digest('base64'))
     }
     return hashes
   } catch (cause) {

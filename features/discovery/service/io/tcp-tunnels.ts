@@ -44,8 +44,7 @@ export class TcpTunnels {
         'access/denied',
         `this edge opens ${range ? `only the ports ${range}` : 'no ports'} for services`,
       )
-    const opening = this.#ports.get(host) ?? this.#listen(host, port)
-    this.#ports.set(host, opening)
+    const opening = this.#ports.getOrInsertComputed(host, () => this.#listen(host, port))
     await opening.catch(error => {
       this.#ports.delete(host)
       throw error

@@ -64,9 +64,7 @@ function createTls({ certificateFor }: RedisServerOptions) {
   const contextFor = async (serverName: string | undefined): Promise<SecureContext | undefined> => {
     const certificate = await certificateFor?.(serverName)
     if (certificate === undefined) return undefined
-    const context = contexts.get(certificate) ?? createSecureContext(tlsOptions(certificate))
-    contexts.set(certificate, context)
-    return context
+    return contexts.getOrInsertComputed(certificate, () => createSecureContext(tlsOptions(certificate)))
   }
   return async (socket: Socket, begin: (secured: Socket) => void): Promise<void> => {
     const timer = setTimeout(() => socket.destroy(), handshakeMs)

@@ -284,9 +284,7 @@ export class LocalStores {
   #copyOf(space: string): StoreCopy | undefined {
     const { logs } = this.#context
     if (this.#isClosed || logs.isSalvaging() || logs.of(space).state === undefined) return undefined
-    const copy = this.#copies.get(space) ?? new StoreCopy(this.#context, space, this.#startedAt)
-    this.#copies.set(space, copy)
-    return copy
+    return this.#copies.getOrInsertComputed(space, () => new StoreCopy(this.#context, space, this.#startedAt))
   }
 
   #close(space: string): void {

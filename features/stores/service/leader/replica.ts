@@ -194,8 +194,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
 
   #appendsFor(peer: string, now: number): Append[] {
     const log = this.#log
-    const progress = this.#followers.get(peer) ?? newProgress()
-    this.#followers.set(peer, progress)
+    const progress = this.#followers.getOrInsertComputed(peer, newProgress)
     const appendOf = (from: number, entries: readonly Entry[]): Append => ({
       kind: 'append',
       epoch: this.lease.epoch,

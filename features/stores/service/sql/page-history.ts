@@ -65,8 +65,7 @@ async function findNeeded(view: LogView, droppedUpTo: number) {
         neededUntil.set(place, points.length)
       }
       if (record.kind !== 'page' && record.kind !== 'head') continue
-      const places = latest.get(record.database) ?? new Numbers()
-      latest.set(record.database, places)
+      const places = latest.getOrInsertComputed(record.database, () => new Numbers())
       const [slot, isDeletion] =
         record.kind === 'page' ? [record.number, !record.bytes] : [0, record.head.version === 0]
       const replaced = places.at(slot)
