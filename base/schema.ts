@@ -23,11 +23,6 @@ export function about<S extends Schema>(schema: S, description: string) {
   return v.pipe(schema, v.description(description))
 }
 
-/** Whether a parsed value has named fields. Valibot's schemas for objects would accept an array too. */
-export function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
 export const nonNegative = v.pipe(v.number(), v.finite(), v.minValue(0))
 export const wholeNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 

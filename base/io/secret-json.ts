@@ -1,7 +1,7 @@
 // Parses a JSON file that a person wrote and that contains passwords.
 
 import { Fault } from '../fault.ts'
-import { isObject } from '../schema.ts'
+import { isObject } from '../is-object.ts'
 import { keepLastKey, lineOfJsonError, parseJsonText } from '../text/json-with-comments.ts'
 
 /** The Fault config/invalid names the line. The parser's own error is dropped, because it quotes the text. */

@@ -1,7 +1,7 @@
 // Merges the sections `[context.NAME]` of `netlify.toml` that apply to a build into its top, as Netlify does.
 
 import { Fault } from '../../base/fault.ts'
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 
 type Table = Readonly<Record<string, unknown>>
 

@@ -1,7 +1,7 @@
 // `_routes.json`, which frameworks write for Cloudflare Pages: the paths for which functions run. All others are files.
 
 import { Fault } from '../../base/fault.ts'
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { matchesParts } from '../../base/text/wildcard.ts'
 

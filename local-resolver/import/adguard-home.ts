@@ -1,7 +1,7 @@
 // Converts `AdGuardHome.yaml` of any schema version. Later versions have moved keys, so each is read in all its places.
 
 import { parseIpNetwork } from '../../base/ip-address.ts'
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import { localNetworksWord } from '../../resolver/io/allowed-clients.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { privateReverseZones } from '../recursive/local-domains.ts'

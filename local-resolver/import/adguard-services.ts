@@ -1,7 +1,7 @@
 // Converts the blocked services of AdGuard Home. Its schedule names the times at which blocking pauses, and ours name
 // the times at which it applies.
 
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import { entriesMax, weekdays } from '../api/settings.ts'
 import type { Conversion, ImportedSettings } from './conversion.ts'
 import type { Section } from './section.ts'

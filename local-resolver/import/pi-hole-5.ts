@@ -1,7 +1,7 @@
 // Converts a Teleporter export of Pi-hole 5: tables in JSON, `setupVars.conf`, `pihole-FTL.conf` and `dnsmasq.d`.
 
 import { Fault } from '../../base/fault.ts'
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import { Conversion, type Converted } from './conversion.ts'
 import { DnsmasqOptions } from './dnsmasq-options.ts'
 import { anyNetwork, blockingOff } from './omissions.ts'

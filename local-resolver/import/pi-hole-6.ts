@@ -1,6 +1,6 @@
 // Converts a Teleporter export of Pi-hole 6: `pihole.toml`, the tables of `gravity.db`, and `dnsmasq.d`.
 
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import { Conversion, type Converted } from './conversion.ts'
 import { DnsmasqOptions } from './dnsmasq-options.ts'
 import { anyNetwork, blockingOff } from './omissions.ts'

@@ -1,7 +1,7 @@
 // One mapping in the settings of another program. A value of the wrong type is reported and counts as missing, and so
 // are the keys that nobody has read. Their values are never shown, because they may be secrets.
 
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import type { Omission } from './omissions.ts'
 
 const switches: Readonly<Record<string, boolean>> = {

@@ -43,8 +43,8 @@ async function open(folder: string, suffix = 'inxt') {
   const host = hostOnDisk(stack, folder, registry, network)
   const sites = { site: () => ({ contentCid: 'bafy', sequence: 3 }), serial: () => 1 }
   const settings = { ...host.settings, 'edge.suffix': suffix }
-  const logged: string[] = []
-  const log = { ...host.log, info: (_: object, what: string) => void logged.push(what) }
+  const logged: unknown[] = []
+  const log = { ...host.log, info: (_: unknown, what?: string) => void logged.push(what) }
   const domains = await openDomains(
     { ...host, settings, log, clock: realClock },
     sites,

@@ -5,7 +5,7 @@
 import { Cron } from 'croner'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
-import { isObject } from '../../base/schema.ts'
+import { isObject } from '../../base/is-object.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'

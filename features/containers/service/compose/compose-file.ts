@@ -4,7 +4,7 @@
 // are listed at once.
 
 import { Fault } from '../../../../base/fault.ts'
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 import { type Application, type FurtherIngress, servicesMax, volumesMax, volumesOf } from '../application.ts'
 import { ignoredKeys } from './compose-ignored.ts'
 import { findFurtherIngresses, findIngress } from './compose-ingress.ts'

@@ -1,6 +1,6 @@
 // Finds the keys of a Compose file that are accepted and have no effect, so that none is dropped silently.
 
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 import { type ComposeObject, entriesOf, tableOf } from './compose-values.ts'
 
 /** Keys of a service and of its `build` that concern only Docker's own tools. */

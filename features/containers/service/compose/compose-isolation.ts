@@ -1,6 +1,6 @@
 // Finds the protection that Docker's networks and a reverse proxy give to services, and that a machine does not give.
 
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 import { type ComposeObject, entriesOf, isOn, tableOf } from './compose-values.ts'
 
 export interface LostIsolation {

@@ -1,7 +1,7 @@
 // Reads what a service of a Compose file mounts: volumes, files beside the Compose file, secrets and configs.
 
 import { createHash } from 'node:crypto'
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 import { type Volume, volumePattern } from '../application.ts'
 import type { TmpfsOptions } from '../tmpfs-options.ts'
 import type { ComposeProject } from './compose-project.ts'

@@ -1,6 +1,6 @@
 // Reads `x-inxt`, the part of a Compose file that says which machines may run it and what answers visitors.
 
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 import {
   callersMax,
   countMax,

@@ -1,6 +1,6 @@
 // Reads one service of a Compose file.
 
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 import {
   isApplicationName,
   memoryBytesMin,

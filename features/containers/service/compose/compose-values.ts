@@ -1,6 +1,6 @@
 // The forms in which Compose files write values.
 
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 
 export type ComposeObject = Readonly<Record<string, unknown>>
 

@@ -2,7 +2,7 @@
 // (https://docs.docker.com/reference/compose-file/interpolation/).
 
 import { Fault } from '../../../../base/fault.ts'
-import { isObject } from '../../../../base/schema.ts'
+import { isObject } from '../../../../base/is-object.ts'
 
 export type Variables = ReadonlyMap<string, string>
 type LookUp = (name: string) => string | undefined
