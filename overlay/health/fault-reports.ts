@@ -262,8 +262,7 @@ export class FaultReports {
 
   #juryOf(peer: PeerId): readonly PeerId[] {
     const juries = this.#roles().juries()
-    if (!juries.has(peer)) juries.set(peer, juryOf(peer, this.#options.members(), this.#options.draw()))
-    return juries.get(peer)!
+    return juries.getOrInsertComputed(peer, () => juryOf(peer, this.#options.members(), this.#options.draw()))
   }
 
   #probesOf(peer: PeerId): EdgeProbes {

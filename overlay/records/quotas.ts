@@ -58,8 +58,7 @@ export class Quotas<Entry extends Charged & Linked<Entry>> {
   add(entry: Entry): void {
     const account = this.#accounts.get(entry.space)!
     const { owners, classes } = poolOf(account, entry)
-    const ownerRecords = owners.get(entry.owner) ?? { bytes: 0, oldest: undefined, newest: undefined }
-    owners.set(entry.owner, ownerRecords)
+    const ownerRecords = owners.getOrInsert(entry.owner, { bytes: 0, oldest: undefined, newest: undefined })
     append(ownerRecords, entry)
     grow(classes, ownerRecords, entry.bytes)
     account.bytes += entry.bytes

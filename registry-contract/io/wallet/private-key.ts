@@ -32,7 +32,5 @@ export async function devnetAccount({ mnemonic, account }: DevnetKey): Promise<H
     parent: HDNodeWallet.fromPhrase(mnemonic, undefined, `m/44'/60'/0'/0`),
     accounts: new Map(),
   }))
-  const wallet = keys.accounts.get(account) ?? keys.parent.deriveChild(account)
-  keys.accounts.set(account, wallet)
-  return wallet
+  return keys.accounts.getOrInsertComputed(account, () => keys.parent.deriveChild(account))
 }
