@@ -112,7 +112,7 @@ export class RuleFiles {
 
   #moveOrigin(files: Map<string, string>, url: string): void {
     const [before, ...others] = this.settings.origins
-    const mention = new RegExp(`${RegExp.escape(before!)}(?![\\w.:-])`, 'g')
+    const mention = new RegExp(`${before!.replace(/\W/g, '\\$&')}(?![\\w.:-])`, 'g')
     for (const name of ['_redirects', proxyFileName])
       if (files.has(name))
         files.set(

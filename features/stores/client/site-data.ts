@@ -283,7 +283,7 @@ export function putObject(
 
 /**
  * Stores each file of a folder under `prefix` and its path, with the metadata that `inxt edge extract` has left there.
- * Other objects stay. `skipped` has the paths that are not stored, such as links that leave the folder, with the reason.
+ * Other objects stay. `skipped` says which paths are not stored and why, such as links that leave the folder.
  * Faults: config/unreadable, input/invalid, and those of `putObject`.
  */
 export async function putFolder(
