@@ -12,18 +12,15 @@ export interface BeaconNetwork {
   readonly genesisAt: number
 }
 
-/** Forks missing from the schedule of @lodestar/config (ethereum/pm#2205). */
-const laterForks: Partial<Record<NetworkName, string>> = { sepolia: 'gloas=353024' }
-
 /**
  * `forks` has epochs that this version does not know yet: `gloas=353024`. Throws `config/invalid` for a fork whose
  * messages this version cannot read.
  */
 export function beaconNetwork(name: NetworkName, forks = ''): BeaconNetwork {
   const { genesisTime, genesisValidatorsRoot } = genesisData[name]
-  const root = fromHex(genesisValidatorsRoot)
+  const root = fromHex(genesisValidatorsRoot ?? '')
   assert(root?.length === 32, `genesis of ${name}`)
-  const epochs = `${laterForks[name] ?? ''},${forks}`.split(',').flatMap(fork => {
+  const epochs = forks.split(',').flatMap(fork => {
     const [title, epoch] = fork.split('=')
     if (epoch === undefined) return []
     const key = `${title!.toUpperCase()}_FORK_EPOCH`
@@ -32,7 +29,8 @@ export function beaconNetwork(name: NetworkName, forks = ''): BeaconNetwork {
       hint: 'Check its spelling, or update inxt.',
     })
   })
-  const chain = { ...networksChainConfig[name], ...Object.fromEntries(epochs) }
+  // A light client needs no gas limits, and the library would refuse a fork that is postponed beyond their epochs.
+  const chain = { ...networksChainConfig[name], GAS_LIMIT_SCHEDULE: [], ...Object.fromEntries(epochs) }
   return { config: createBeaconConfig(chain, root), genesisAt: genesisTime * 1000 }
 }
 

@@ -137,8 +137,16 @@ describe('finality', () => {
       [slot - 1, slot].map(at => config.getForkName(at))
     assert.deepEqual(forksAt(beaconNetwork('sepolia')), ['fulu', 'gloas'])
     assert.deepEqual(forksAt(beaconNetwork('sepolia', 'gloas=353025')), ['fulu', 'fulu'])
-    assert.deepEqual(forksAt(beaconNetwork('hoodi', 'gloas=353024')), ['fulu', 'gloas'])
+    assert.deepEqual(forksAt(beaconNetwork('hoodi', 'gloas=353024,heze=400000')), ['fulu', 'gloas'])
     assert.throws(() => beaconNetwork('hoodi', 'glaos=1'), { code: 'config/invalid', message: /glaos/ })
+  })
+
+  test('the mainnet forks to Gloas on 26 January 2027, unless a setting postpones that', () => {
+    const forkAt = (forks: string, day: number): string => {
+      const mainnet = beaconNetwork('mainnet', forks)
+      return mainnet.config.getForkName(slotAt(mainnet, Date.UTC(2027, 0, day)))
+    }
+    assert.deepEqual([forkAt('', 26), forkAt('', 27), forkAt('gloas=600000', 27)], ['fulu', 'gloas', 'fulu'])
   })
 
   test('the slot follows from the clock: the mainnet merged in slot 4,700,013', () => {

@@ -17,7 +17,7 @@ const seats = 512
 
 /** A fork schedule like mainnet's in which Gloas begins at an epoch, or never. */
 export function testChainConfig(gloasEpoch = Number.POSITIVE_INFINITY): BeaconConfig {
-  const chain = { ...networksChainConfig.mainnet, GLOAS_FORK_EPOCH: gloasEpoch }
+  const chain = { ...networksChainConfig.mainnet, GLOAS_FORK_EPOCH: gloasEpoch, GAS_LIMIT_SCHEDULE: [] }
   return createBeaconConfig(chain, new Uint8Array(32).fill(0x4b))
 }
 
