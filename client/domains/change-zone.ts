@@ -6,7 +6,7 @@ import { entriesBeyond } from '../../resolver/changes/record-sets.ts'
 import type { TargetHealth } from '../../services/health/api/health.ts'
 import type { DomainSession } from './domain-session.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
-import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
+import { aliasWarnings, movedAliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 export interface RecordChange {
   readonly domain: string
@@ -37,6 +37,7 @@ async function newMistakes({ domain, network }: DomainSession, draft: Draft): Pr
   const fresh = mistakesIn(draft).difference(mistakesIn(new Draft(draft.log)))
   return [
     ...fresh,
+    ...movedAliasWarnings(domain, draft.log.recordSets(), draft.recordSets()),
     ...siteAliasWarnings(domain, written, network.suffix),
     ...(await aliasWarnings(domain, written)),
   ]

@@ -9,7 +9,7 @@ import {
   requireNewPoliciesLegible,
   requireOtherMailKept,
 } from './guard-mail.ts'
-import { mailProblems } from './zone-warnings.ts'
+import { mailProblems, movedAliasWarnings } from './zone-warnings.ts'
 
 const domain = 'example.com'
 const network = { suffix: 'cdn.test', edges: [{ address: '203.0.113.1' }] }
@@ -151,4 +151,14 @@ test('the mail of another domain counts if its preferred servers are hosts that 
   for (const other of ['@ MX 0 mx.example.com.', '@ MX 0 mx.example.net.|@ MX 9 example.com.', '@ MX 0 .'])
     assert.doesNotThrow(check(other))
   assert.equal(endedServers({ ...change, after: setsOf(`${kept}|@ A 192.0.2.3`) }).size, 0)
+})
+
+test('a change names the aliases that follow a host to the edges', () => {
+  const warnings = (kept: string, removed: string, added: string): string =>
+    movedAliasWarnings(domain, setsOf(`${kept}|${removed}`), setsOf(`${kept}|${added}`)).join()
+  const aliases = 'www CNAME @|imap CNAME @|smtp CNAME imap|pop CNAME mail|mail A 192.0.2.1'
+  assert.match(warnings(aliases, server, site), /: imap\.example\.com, smtp\.example\.com\. /)
+  assert.equal(warnings('www CNAME @', server, site), '')
+  assert.equal(warnings(aliases, site, '@ SITE blog'), '')
+  assert.equal(warnings(`${site}|mail A 192.0.2.1`, 'blog CNAME mail', 'blog CNAME @'), '')
 })

@@ -2,11 +2,13 @@
 
 import { Resolver } from 'node:dns/promises'
 import { unlessFault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { garbledPolicies, repeatedPolicies } from '../../resolver/changes/mail-policies.ts'
 import { type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, nameText, parseName } from '../../resolver/wire/name.ts'
+import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
 import { spfHosts } from '../../resolver/zone/spf.ts'
 import { hostOf } from './guard-domain.ts'
@@ -52,6 +54,27 @@ export function siteAliasWarnings(domain: string, sets: readonly RecordSet[], su
       return `the ${type} of ${hostOf(name, domain)} does not select the site ${site}: replace it with SITE ${site}`
     }),
   )
+}
+
+/** An alias such as `imap` follows its target to the edges, although no change names it. */
+export function movedAliasWarnings(
+  domain: string,
+  before: readonly RecordSet[],
+  after: readonly RecordSet[],
+): string[] {
+  const [old, zone] = [new ZoneHosts(domain, before), new ZoneHosts(domain, after)]
+  const moved = after.filter(({ name, type }) => {
+    if ((type !== 'CNAME' && type !== 'ALIAS') || impliedNames.includes(name)) return false
+    const host = absoluteName(name, zone.apex)
+    const [former, now] = [old.follow(host), zone.follow(host)]
+    return hasServer(former) && now.kind === 'site' && former.path[1] === now.path[1]
+  })
+  if (moved.length === 0) return []
+  const hosts = listed(moved.map(({ name }) => hostOf(name, domain)))
+  return [
+    `these aliases move to the edges too, which serve only HTTP: ${hosts}. ` +
+      'If one is for mail or another service, give it the address of its server',
+  ]
 }
 
 function* targetWarnings(
