@@ -23,6 +23,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import { removeRecords, requireHostTargets, setRecords, undoChange } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
 import { mailHostNames, requireMailKept } from './guard-mail.ts'
+import { requireOriginsKept } from './looping-origins.ts'
 import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
@@ -166,6 +167,7 @@ function carryOut(
   const guarded: Edit = async draft => {
     await edit(draft)
     if (!dropMx) await requireMailAfter(session, draft)
+    await requireOriginsKept(session, draft)
   }
   if (dryRun) return tryChange(session, guarded)
   return changeZone(session, note, async draft => {

@@ -22,6 +22,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import type { CheckedCertificate } from './early-certificates.ts'
 import { delegates } from './hidden-records.ts'
 import { checkListedServers, isCutOff } from './listed-servers.ts'
+import { originProblems } from './looping-origins.ts'
 import { parentInUse } from './moving-parent.ts'
 import { type OwnDomain, ownDomains } from './own-domains.ts'
 import { reviewZone } from './review-zone.ts'
@@ -157,6 +158,7 @@ export async function checkSession(
       ...(claim.site === noSite && !zone.log.hasZone && file === undefined ? [noRecords(domain)] : []),
       ...report.problems,
       ...mail,
+      ...(isLeaving ? [] : await originProblems(session, sets, implied ?? [])),
       ...(bound.problems ?? []).map(({ text }) => text),
       ...(https?.problems ?? []),
       ...visited.problems,

@@ -8,7 +8,9 @@ import { redirectsBytesMax } from '../../edge/sites/redirects.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { liveEdges } from '../edges/status.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
+import type { Network } from '../network/network-profile.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { liveVersion } from './live-version.ts'
 import { withPrivateRules } from './private-rules.ts'
 import { openChainOf } from './publication-session.ts'
@@ -21,6 +23,16 @@ export async function readLiveVersion<Result>(
   const { network } = request
   const name = await siteOf(request)
   await using chain = await openChainOf(request, network.edges)
+  return await readLiveVersionOn(chain, network, name, read)
+}
+
+/** Does the same on a chain that is open already. */
+export async function readLiveVersionOn<Result>(
+  chain: OpenChain,
+  network: Network,
+  name: string,
+  read: (get: GetBlock, root: string | undefined) => Promise<Result>,
+): Promise<Result> {
   const edges = await liveEdges(network)
   using blocks = readBlocksFrom(edges, chain)
   const { contenthash } = await readName(chain.reader, chain.addresses, name)

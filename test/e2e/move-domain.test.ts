@@ -213,6 +213,19 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.atEdges('+short bank.example.com A', new RegExp(providerAddress))
   })
 
+  test('the host of an origin cannot become its site, and the check finds an origin at the edges', async () => {
+    await lab.type(`inxt domain dns set example.com depot A ${providerAddress}`)
+    await lab.type('inxt proxy front https://depot.example.com --yes')
+    const { stderr } = await lab.try('inxt domain dns set example.com depot SITE front')
+    assert.match(stderr, /the origin https:\/\/depot\.example\.com of front would lead to the edges/)
+    await lab.atEdges('+short depot.example.com A', new RegExp(providerAddress))
+    await lab.type('inxt domain dns set example.com portal SITE front')
+    await lab.type('inxt proxy front --url https://store.example.com --skip-trial --yes')
+    const { stdout } = await lab.try('inxt domain check example.com')
+    assert.match(stdout, /problem the origin https:\/\/store\.example\.com of front leads to the edges/)
+    await lab.type('inxt domain dns remove example.com portal SITE')
+  })
+
   test('nsupdate changes what its key allows, until the key is revoked', async () => {
     await lab.type('inxt key dns add example.com acme --name _acme-challenge --type TXT')
     const update = (record: string) => {
