@@ -35,12 +35,13 @@ import { addBackup } from '../services/backups/io/backup-folder.ts'
 import { noticeDeletions, updateInventory } from '../services/backups/io/deleted-files.ts'
 import { findDamage } from '../services/backups/io/find-damage.ts'
 import { acceptLoss, repairFromBackup } from '../services/backups/io/repair-damage.ts'
-import { openDamagedFiles, watchIdentity } from '../services/backups/io/watch-damage.ts'
+import { openDamagedFiles, watchDamage, watchIdentity } from '../services/backups/io/watch-damage.ts'
 import { writeBackup } from '../services/backups/io/write-backup.ts'
 import { checkChainFiles } from '../services/chain/io/damaged-chain.ts'
 import { writeRestoreMark } from '../services/chain/restore-mark.ts'
 import { ChangeLogs } from '../services/domains/change-logs.ts'
 import type { StorageContext } from '../services/edge-context.ts'
+import { Problems } from '../services/health/problems.ts'
 import { tableFiles } from '../services/io/open-statements.ts'
 import { openTenures } from '../services/io/tenure-file.ts'
 import { openSalvagedValues } from '../services/key-value/io/salvage-values.ts'
@@ -548,6 +549,20 @@ test('a backup that finds a wrong checksum tells the edge', async t => {
   await run(openLogs, outcomeOf)
   await backUp()
   assert.equal(pathOf(suspicionFileOf('stores.sqlite')), undefined, 'known damage is not salvaged again')
+})
+
+test('the problem of a damaged block names only its version, and advises publishing it again', async t => {
+  const { run, pathOf } = await newEdge(t)
+  await run(openBlocks, file => file.write())
+  await damageFile(pathOf('blocks/shards/*/*'), 'a flipped bit', text)
+  const problems = new Problems(log)
+  await run(openBlocks, async (file, context) => {
+    await outcomeOf(file)
+    watchDamage(context as StorageContext, problems)
+  })
+  const { what, hint } = problems.list().find(({ kind }) => kind === 'damage')!
+  assert.match(what, /^a file of the version \w+ is damaged or missing: /)
+  assert.match(hint, /publish the same files again/)
 })
 
 test('records that cannot be opened stay in place, and return when they can', async t => {

@@ -1,12 +1,14 @@
 // Reports damaged blocks. A cached block is rebuildable. A pinned one may be the only copy, so its site or its objects
 // count as damaged until they are complete again, or no longer wanted.
 
+import type { Damage } from '../../base/io/damage-marks.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { DiskStore } from '../../content/io/disk-store.ts'
 import type { ObjectLists } from '../../content/io/object-lists.ts'
 import type { PinnedSites } from '../../content/replication/pinned-sites.ts'
 import type { StorageContext } from '../edge-context.ts'
+import type { Finding } from '../health/warnings.ts'
 import { labelOfSpace } from '../key-value/value-spaces.ts'
 
 interface Pins {
@@ -20,6 +22,17 @@ export const blocksFolder = 'blocks/shards'
 const reviewMs = 1000
 /** A failing disk can damage millions of blocks. Each run keeps the files of this many, and logs as many singly. */
 const detailedMax = 100
+
+const lostBlockHint =
+  'Other edges repair it automatically if they have a copy. Otherwise publish the same files again, or run ' +
+  '`sudo inxt edge repair` on this server.'
+
+/** The mark of a lost block names the whole folder, whose other blocks are intact. */
+export function findingOf({ file, part, what }: Omit<Damage, 'hadPeers'>): Finding {
+  return file === blocksFolder && part !== ''
+    ? { subject: file, cause: `${what} is damaged or missing`, hint: lostBlockHint }
+    : { subject: file, cause: `${file} is damaged (${what})` }
+}
 
 export class DamagedBlocks {
   readonly #context: Context

@@ -207,7 +207,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   damage: {
-    effect: 'this edge refuses to read, change or delete that data, and older backups are kept',
+    effect: 'this edge refuses only the requests that need that data, and older backups are kept',
     hint: repairHint,
     end: 'all damage is resolved',
   },

@@ -11,6 +11,7 @@ import type { Log } from '../../../base/io/log.ts'
 import { readState } from '../../../base/io/state-file.ts'
 import type { StorageContext } from '../../edge-context.ts'
 import type { Problems } from '../../health/problems.ts'
+import { findingOf } from '../damaged-blocks.ts'
 import { classOfFile } from '../data-files.ts'
 import { followInventory, identityFile } from './deleted-files.ts'
 
@@ -57,14 +58,8 @@ export function watchDamage({ folder, damage, stack, log }: StorageContext, prob
   let deleted: readonly string[] = []
   const report = async (): Promise<void> => {
     if (damage.list().length > 0) damage.refresh()
-    const unmarked = deleted.flatMap(file => (damage.has(file) ? [] : { file, what: deletedText }))
-    problems.setAll(
-      'damage',
-      [...damage.list(), ...unmarked].map(({ file, what }) => ({
-        subject: file,
-        cause: `${file} is damaged (${what})`,
-      })),
-    )
+    const unmarked = deleted.flatMap(file => (damage.has(file) ? [] : { file, part: '', what: deletedText }))
+    problems.setAll('damage', [...damage.list(), ...unmarked].map(findingOf))
     problems.setAll(
       'repaired',
       damage.repaired().map(file => ({
