@@ -20,3 +20,8 @@ test('an archive that is cut within a file is refused with that cause', async ()
     message: /breaks off within a file|Unexpected end of data/,
   })
 })
+
+test('the folder of the archives is not called a damaged backup', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-'))
+  await assert.rejects(readArchive(folder.path), { code: 'input/invalid', message: /is a folder$/ })
+})
