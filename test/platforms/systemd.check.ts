@@ -145,7 +145,10 @@ describe('under systemd', () => {
     assert.equal((await machine.run('ls /mnt/backups/inxt | wc -l')).trim(), '2')
     await machine.run('inxt edge backup --schedule off; test ! -e /etc/systemd/system/inxt-backup.timer')
     await replaceMachine()
-    await machine.run('inxt edge restore inxt-backup.tar.gz --address 127.0.0.4 --original-is-gone')
+    assert.match(
+      await machine.run('inxt edge restore inxt-backup.tar.gz --address 127.0.0.4 --original-is-gone'),
+      /\.ns\.cdn\.example\.org\. 86400 IN A 127\.0\.0\.4/,
+    )
     await functionAt('127.0.0.4', 'first.cdn.example.org')
     assert.equal((await machine.run(`${laptop} kv get key first`)).trim(), 'kept')
     await machine.run(`${laptop} publish site second`)

@@ -131,8 +131,11 @@ function printDoubts({ doubts = [] }: Unpacked): void {
 async function confirmFile(unpacked: Unpacked, options: CommandOptions): Promise<void> {
   printDoubts(unpacked)
   // The notes on zones and sites are left for the report, so that they do not hide the advice.
-  const mayBeOlder = unpacked.lostChanges !== undefined || Boolean(unpacked.doubts?.length)
-  if (mayBeOlder) await confirmOlderState({ ...unpacked, partnerNotes: [] }, options)
+  if (partnerMayHaveMore(unpacked)) await confirmOlderState({ ...unpacked, partnerNotes: [] }, options)
+}
+
+function partnerMayHaveMore({ lostChanges, doubts = [] }: Unpacked): boolean {
+  return lostChanges !== undefined || doubts.length > 0
 }
 
 /** A script needs the option only to start the service, because nothing is served before that. */
@@ -188,7 +191,9 @@ async function findRecovery({ data, config }: ServicePaths): Promise<Recovery | 
     return await retry({ withinMs: 120_000, pauseMs: 2000 }, find, isFault)
   } catch (error) {
     if (!isFault(error)) throw error
-    printWarning(`the records of the parent zone are not known, so repeat this command: ${error.message}`)
+    printWarning(
+      `the records of the parent zone are not known, so run \`sudo inxt doctor\`: ${error.message}`,
+    )
     markFailed()
     return undefined
   }
@@ -197,13 +202,13 @@ async function findRecovery({ data, config }: ServicePaths): Promise<Recovery | 
 async function startAndReport(restored: Restored, options: CommandOptions): Promise<void> {
   const { data, config } = restored
   const isService = isServiceFolder(data)
+  const network = await readNetwork(data).catch(withoutFault)
   if (isService) {
     await prepareService(restored)
     const { settings } = await readSettingsFile(config)
     await installSandbox(settings)
     await eachPart(part => part.afterRestore?.(restored, settings))
     if ((await rootDropIns()).length === 0) giveToService(restored)
-    const network = await readNetwork(data).catch(withoutFault)
     if (network?.addresses !== undefined)
       await rememberNetwork({ ...network, addresses: network.addresses }, true)
   }
@@ -211,13 +216,15 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
   // The timer of a test restore would delete archives of the real server.
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const scheduleCommand = schedule === undefined ? restored.scheduleCommand : undefined
-  const isFromPartner = options.partner !== undefined
-  // With other servers, the new address may have to wait for a takeover.
-  const hasAddress = isStarted && restored.otherEdges.length === 0
-  const recovery = isFromPartner && hasAddress ? await findRecovery(restored) : undefined
+  const isOnlyServer = network?.addresses?.builtIn !== undefined && restored.otherEdges.length === 0
+  // With other servers, the new address may have to wait for a takeover. A test restore never registers it.
+  const hasAddress = isStarted && isOnlyServer && (await readOriginal(data)) === undefined
+  const recovery = hasAddress ? await findRecovery(restored) : undefined
   const report = { ...restored, scheduleCommand, schedule, isStarted, recovery }
   if (options.json) printJson(report)
   else await printRestore(report)
+  const hasWarned = options.partner !== undefined || partnerMayHaveMore(restored)
+  if (isOnlyServer && !hasWarned) printWarning(olderStateWarning(restored.createdAt))
   warnOfMissingVersions(restored)
   await warnOfTestRestore(restored)
 }
