@@ -11,6 +11,7 @@ import { readIdentity } from '../../overlay/io/identity.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import { refusedCopy } from '../../services/backups/io/restored-copy.ts'
+import type { PossibleEdges } from '../../services/chain/possible-edges.ts'
 import { writeRestoreMark } from '../../services/chain/restore-mark.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import { findAnswering } from '../../services/health/duplicate-identity.ts'
@@ -25,6 +26,8 @@ import type { Partnerships } from '../../services/partners/partnerships.ts'
 const reviewMs = 5000
 /** A test restore asks nobody, but must raise its epoch as soon as it is confirmed. */
 const confirmationMs = 250
+/** An address in the parent zone may belong to a stranger. */
+const unknownEdgesMs = 60_000
 
 /** Must run before this edge gossips, which would replace the address of its successor. Faults as `watchEpoch`. */
 export async function refuseReplacedEdge(context: EdgeContext, registry: Registry): Promise<void> {
@@ -42,6 +45,7 @@ export async function watchEpoch(
   host: BaseHost,
   partnerships: Partnerships,
   wire: PartnerWire,
+  possibleEdges: PossibleEdges | undefined,
 ): Promise<void> {
   const { settings, folder, registry, peers, log } = host
   const server = { folder, address: settings['edge.address'], peerKey: peerKeyOf(peers.self) }
@@ -68,6 +72,18 @@ export async function watchEpoch(
   }
   const pauseMs = (): number => (host.mayBeTestRestore() ? confirmationMs : reviewMs)
   host.stack.defer(startInterval(pauseMs, () => review(1), onError))
+
+  // An only edge without a partner has nobody to ask, but the parent zone names its successor.
+  const stopped = new AbortController()
+  host.stack.defer(() => stopped.abort())
+  const askUnknownEdges = async (): Promise<void> => {
+    if (host.mayBeTestRestore()) return
+    const known = registry.edges().map(({ address }) => address)
+    const heard = await askForEpochs((await possibleEdges?.list(known, stopped.signal)) ?? [], server.peerKey)
+    if (heard.length > 0) await requireNoSuccessor(server, heard)
+  }
+  askUnknownEdges().catch(onError)
+  host.stack.defer(startInterval(unknownEdgesMs, askUnknownEdges, onError))
 }
 
 /** Returns what the hosts of this team say of its edges, unverified. */

@@ -109,7 +109,11 @@ export async function openNaming(
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const { partners, epochs } = isPrivate
-    ? await openPartners(host, { network, content, domains, domainZones, siteRules, backUp })
+    ? await openPartners(
+        host,
+        { network, content, domains, domainZones, siteRules, backUp },
+        chain.builtIn?.possibleEdges,
+      )
     : {}
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))
   const certificates = await openCertificates(context, network, {

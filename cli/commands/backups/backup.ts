@@ -22,6 +22,7 @@ import { pipeIntoCommand } from '../../../services/backups/io/pipe-into-command.
 import { lostHint, type Period, readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
 import { type BackupSource, streamBackup, writeBackup } from '../../../services/backups/io/write-backup.ts'
 import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
+import { readSuccessor } from '../../../services/partners/epochs/epoch-file.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { backUpAtPartner } from './backup-at-partner.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
@@ -181,7 +182,10 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   }
   // Settings that cannot be read are a failed backup too.
   return recordingResult(options.data ?? (await sourceOf(options)).data, { folder: path }, () =>
-    intoFolder(path, options, source => addBackup({ folder: path, peer: source.peer, keep }, source)),
+    intoFolder(path, options, async source => {
+      const isReplaced = (await readSuccessor(source.data)) !== undefined
+      return addBackup({ folder: path, peer: source.peer, keep, isReplaced }, source)
+    }),
   )
 }
 

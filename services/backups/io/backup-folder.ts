@@ -18,6 +18,8 @@ export interface BackupFolder {
   readonly peer: string
   /** Number of backups to retain; undefined keeps all. */
   readonly keep: number | undefined
+  /** Whether a restore has replaced this server. */
+  readonly isReplaced?: boolean
 }
 
 export interface AddedBackup extends Backup {
@@ -32,11 +34,12 @@ const isIncomplete = (file: string): boolean => file.replace(/\.age$/, '').endsW
  * but never the newest one that passes its check.
  */
 export async function addBackup(
-  { folder, peer, keep }: BackupFolder,
+  { folder, peer, keep, isReplaced }: BackupFolder,
   source: BackupSource,
 ): Promise<AddedBackup> {
-  // A test restore may have the folder of its original, and must not displace the archives there.
-  const prefix = `inxt-${peer.slice(-8)}-${(await readOriginal(source.data)) ? 'copy-' : ''}`
+  // A test restore or a replaced server may have the folder of the real one, and must not displace the archives there.
+  const isCopy = isReplaced || (await readOriginal(source.data)) !== undefined
+  const prefix = `inxt-${peer.slice(-8)}-${isCopy ? 'copy-' : ''}`
   const names = await readdir(folder).catch(cause => {
     throw unreadable(folder, cause, 'Specify an existing folder, or mount its disk.')
   })
