@@ -26,8 +26,6 @@ import { type PairedRatio, roundsMin } from './paired-ratio.ts'
 import { isInstalled, residentMb } from './server-process.ts'
 
 const { values: flags } = parseArgs({
-  // Release 0.6.0 has --baseline and --baseline-set.
-  args: process.argv.slice(2).map(word => word.replace(/^--baseline/, '--against')),
   allowPositionals: true,
   options: {
     json: { type: 'boolean', default: false },
