@@ -2,21 +2,39 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
 
-test('the young generation that a busy start has grown returns to its limit', () => {
-  const program = `
-    import { getHeapSpaceStatistics } from 'node:v8'
-    import { limitHeapGrowth } from '${new URL('./heap-growth.ts', import.meta.url)}'
-    const printSemiSpaceMib = () => {
-      const young = getHeapSpaceStatistics().find(one => one.space_name === 'new_space')
-      console.log(Math.round((young.space_used_size + young.space_available_size) / 2 ** 20))
-    }
-    const kept = []
-    for (let i = 0; i < 2e6; i++) kept[i % 3e5] = { list: [i] }
-    printSemiSpaceMib()
-    limitHeapGrowth()
-    printSemiSpaceMib()`
+/** Allocates objects that survive a while, in one turn of the event loop. */
+const allocation = `{
+  const kept = []
+  for (let i = 0; i < 3e6; i++) kept[i % 3e5] = { list: [i] }
+}`
+const printSemiSpaceMib = `{
+  const spaces = process.getBuiltinModule('node:v8').getHeapSpaceStatistics()
+  const young = spaces.find(one => one.space_name === 'new_space')
+  console.log(Math.round((young.space_used_size + young.space_available_size) / 2 ** 20))
+}`
+
+function sizesPrintedBy(...steps: string[]): number[] {
+  const imports = `import { Worker } from 'node:worker_threads'
+    import { limitHeapGrowth, prepareHeap } from '${new URL('./heap-growth.ts', import.meta.url)}'`
+  const program = [imports, 'prepareHeap()', ...steps].join('\n')
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
-  const [startMib, laterMib] = `${printed}`.split('\n').map(Number)
+  return `${printed}`.trim().split('\n').map(Number)
+}
+
+test('the young generation that a busy start has grown shrinks, and a burst of work does not grow it again', () => {
+  const [startMib, laterMib] = sizesPrintedBy(
+    allocation,
+    printSemiSpaceMib,
+    'limitHeapGrowth()',
+    allocation,
+    printSemiSpaceMib,
+  )
   assert.ok(startMib! > 12, `the start has only ${startMib} MiB`)
-  assert.ok(laterMib! <= 12, `${laterMib} MiB`)
+  assert.ok(laterMib! <= 8, `${laterMib} MiB`)
+})
+
+test('a worker that starts later has a young generation of its full size', () => {
+  const options = '{ eval: true, resourceLimits: { maxYoungGenerationSizeMb: 24 } }'
+  const worker = `new Worker(${JSON.stringify(allocation + printSemiSpaceMib)}, ${options})`
+  assert.deepEqual(sizesPrintedBy('limitHeapGrowth()', worker), [8])
 })

@@ -1,19 +1,27 @@
 // Keeps the memory of an edge small, without flags or variables that an operator must know.
+//
+// V8 would grow the young generation of the main thread to 64 MiB even under a light load. It reads
+// `--max-semi-space-size` only when a thread starts, so we stop all growth after the start instead. Stopping it at a
+// limit does not work: we learn of a collection only in a later turn of the event loop, and one long turn doubles the
+// generation several times.
 
 import { setFlagsFromString } from 'node:v8'
 import { collectAllGarbage, releaseFreedMemory } from '../../base/io/free-memory.ts'
 import { lowerEnginePriority } from '../../base/io/thread-priority.ts'
 import { collectWhenIdle } from './idle-collection.ts'
-import { limitYoungGeneration, sizeYoungGenerationOfWorkers } from './young-generation.ts'
 
 const mib = 1024 * 1024
+
+/** A size among the options of Node.js takes precedence. */
+const isYoungSizeGiven = /semi.space.size/.test(`${process.execArgv} ${process.env['NODE_OPTIONS']}`)
 
 /** Call it before any worker starts. */
 export function prepareHeap(): void {
   lowerEnginePriority(5)
   // A short pause must not wait for a thread of lower priority.
   setFlagsFromString('--no-parallel-scavenge')
-  sizeYoungGenerationOfWorkers()
+  // The growth factor applies to all threads, so workers start at their final size, or at a lower limit of their own.
+  if (!isYoungSizeGiven) setFlagsFromString('--min-semi-space-size=8')
   releaseFreedMemory()
 }
 
@@ -21,8 +29,8 @@ export function prepareHeap(): void {
 export function limitHeapGrowth(): void {
   // V8 would let the old generation grow to four times its live size.
   setFlagsFromString('--heap-growing-percent=50')
+  if (!isYoungSizeGiven) setFlagsFromString('--semi-space-growth-factor=1')
   // The start has grown the young generation, and V8 sets the limit of the old one only at a collection.
   collectAllGarbage()
-  limitYoungGeneration()
   collectWhenIdle(128 * mib)
 }
