@@ -110,8 +110,8 @@ test('an edge does not take a slice without a lifetime with which a shield of 0.
   assert.equal(seen.length, 1)
 })
 
-/** Starts an edge whose first way is silent until the check has returned `verdict`. */
-async function withLateWay(t: TestContext, first: 'shield' | 'origin', verdict: ShieldWay) {
+/** Starts an edge whose first way is silent until a check, after `undecided` others, has returned `verdict`. */
+async function withLateWay(t: TestContext, first: 'shield' | 'origin', verdict: ShieldWay, undecided = 0) {
   const checked = Promise.withResolvers<void>()
   const serve = (name: string) =>
     startOrigin(t, async (from, to) => {
@@ -125,7 +125,8 @@ async function withLateWay(t: TestContext, first: 'shield' | 'origin', verdict: 
   let usesShield = first === 'shield'
   const otherEdges = {
     shieldOf: async () => (usesShield ? way : undefined),
-    async checkWays() {
+    async checkWays(): Promise<ShieldWay> {
+      if (undecided-- > 0) return 'slower'
       usesShield = verdict !== 'broken'
       checked.resolve()
       return verdict
@@ -150,6 +151,12 @@ for (const [first, verdict, answeredBy] of [
     )
     assert.deepEqual([page.count(), form.count()], [first === answeredBy ? 1 : 2, 1])
   })
+
+test('a late GET changes its way if only a later check finds one that works', { timeout: 30_000 }, async t => {
+  const edges = [await withLateWay(t, 'origin', 'only', 1), await withLateWay(t, 'shield', 'broken', 1)]
+  const texts = await Promise.all(edges.map(async ({ send }) => (await send('/')).text))
+  assert.deepEqual([...texts, ...edges.map(({ count }) => count())], ['shield', 'origin', 2, 2])
+})
 
 test('without a shield, the first edge that has a copy serves it while the origin is down', async t => {
   const origin = await startOrigin(t, (_, to) => to.end())

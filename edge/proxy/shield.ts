@@ -82,9 +82,14 @@ export function throughShield(options: ShieldOptions): IngressStep {
     const early = await within(options, lateMs, answer)
     if (early?.isOriginUnreachable) void check()
     if (early !== undefined) return early
-    const way = await Promise.race([answer, check()])
+    let way = await Promise.race([answer, check()])
     const mayRepeat = use && /^(GET|HEAD)$/.test(request.method) && announcesContent(request) === false
-    if (!mayRepeat || way !== (isDirect ? 'only' : 'broken')) return answer
+    if (!mayRepeat) return answer
+    // Neither way may work until a third edge relays. The pauses double, because long polls are late too.
+    for (let pauseMs = lateMs; way !== (isDirect ? 'only' : 'broken'); pauseMs *= 2) {
+      if (typeof way !== 'string' || (await within(options, pauseMs, answer))) return answer
+      way = await Promise.race([answer, check()])
+    }
     const other = isDirect ? await find(use) : undefined
     if (isDirect && !other) return answer
     canceller.cancel(new Error('The request has changed its way.'))
