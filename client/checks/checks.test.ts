@@ -351,6 +351,19 @@ test('the check of one site leaves out the failing pages of others', () => {
   assert.deepEqual([warns(), warns('shop'), warns('blog')], [true, true, false])
 })
 
+test('a broken route that both ends report is one line', () => {
+  const what = 'the route between 192.0.2.1 and 192.0.2.2 is broken'
+  const problems = [{ kind: 'route', what, hint: '', isFailing: false, subjects: ['192.0.2.1-192.0.2.2'] }]
+  const reports = reportsOf({}, {}).map(one => ({
+    ...one,
+    status: { ...one.status, problems } as EdgeStatus,
+  }))
+  assert.deepEqual(
+    checkEdges(reports, false).flatMap(one => (one.name === 'route' ? one.what : [])),
+    [what],
+  )
+})
+
 test('the hint of an edge names that edge, because it is read on other machines', () => {
   const [report] = reportsOf({})
   const problems = [{ kind: 'backup', what: 'failed', hint: 'Repeat it on this server.', isFailing: true }]

@@ -113,7 +113,9 @@ function problemsOf(status: EdgeStatus, all: readonly EdgeStatus[]): CheckResult
     .filter(({ kind }) => !coveredKinds.includes(kind))
     .map(problem => {
       const isFatal = isServing && isFailing(problem) && kindsForVisitors.includes(problem.kind)
-      const what = printableText(`${address}: ${problem.what}`)
+      // Both ends report a broken route, with the same text that names them.
+      const namesEdge = problem.kind === 'route' && problem.subjects !== undefined
+      const what = printableText(namesEdge ? problem.what : `${address}: ${problem.what}`)
       const hint = printableText(problem.hint.replace('on this server', `on ${address}`))
       return { ...(isFatal ? visitorsFail : warning)(printableText(problem.kind), what, hint), edge: address }
     })
