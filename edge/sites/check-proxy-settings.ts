@@ -36,7 +36,9 @@ export function checkProxySettings(
     notes.push('cache rules apply to origins, and the site has none: use _headers for files')
   const secrets = secretNamesOf(proxy)
   if (secrets.length > 0)
-    notes.push(`its rules need these secrets, or requests fail: ${secrets.join(', ')}; see inxt secret list`)
+    notes.push(
+      `requests fail unless these secrets are set: ${secrets.join(', ')}; check with inxt secret list`,
+    )
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
   const settingFiles = new Set<string>([failurePageName, smokeTestFile, environmentFile, ...ruleFiles])
   const pages = [...files].filter(path => !settingFiles.has(path))

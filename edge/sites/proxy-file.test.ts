@@ -73,7 +73,7 @@ test('the file is compared with the rest of the site', () => {
   assert.match(check({ origins: { 'https://o.example': {} } })[0]!, /no rule of _redirects points to https/)
   assert.match(check({ origins: { 'http://o.example': { clientCertificate: 'A' } } })[0]!, /has no TLS/)
   const notes = check({ access: [{ path: '/team/*', passwordSecret: 'USERS' }] })[1]!
-  assert.match(notes, /need these secrets, or requests fail: USERS.*team\/a.pdf: anybody can read them/)
+  assert.match(notes, /unless these secrets are set: USERS.*team\/a.pdf: anybody can read them/)
 })
 
 test('an access rule for a folder needs no star', () => {
