@@ -121,7 +121,7 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
       logged = own.closed
       logClosedPorts(context, logged)
     }
-    setProblems(parts, verdicts, failingPath)
+    setProblems(parts, settings['edge.address'], verdicts, failingPath)
     if (counted === reports.own) return
     meter.count('reachability.reports')
     counted = reports.own
@@ -226,8 +226,9 @@ function expectedSequence({ network, content }: Parts, peer: PeerId, label: stri
   return version === undefined || content.versions.isUnreachable(version.root) ? undefined : version.sequence
 }
 
-function setProblems(
-  { network, problems }: Parts,
+export function setProblems(
+  { network, problems }: Pick<Parts, 'network' | 'problems'>,
+  address: string,
   verdicts: ReadonlyMap<PeerId, Faults>,
   failingPath: Reachability['failingPath'],
 ): void {
@@ -242,7 +243,7 @@ function setProblems(
     sites.filter(worksElsewhere).map(site => {
       const path = failingPath(site)
       const what = path === undefined ? `${site} fails or is stale` : `the path ${path} of ${site} fails`
-      return { subject: site, cause: `${what} here, unlike at other edges` }
+      return { subject: site, cause: `${what} at ${address}, unlike at other edges` }
     }),
   )
 }
