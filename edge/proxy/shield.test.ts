@@ -152,7 +152,9 @@ for (const [first, verdict, answeredBy] of [
     assert.deepEqual([page.count(), form.count()], [first === answeredBy ? 1 : 2, 1])
   })
 
-test('a late GET changes its way if only a later check finds one that works', { timeout: 30_000 }, async t => {
+test('a late GET changes its way if only a later check finds one that works', {
+  timeout: 30_000,
+}, async t => {
   const edges = [await withLateWay(t, 'origin', 'only', 1), await withLateWay(t, 'shield', 'broken', 1)]
   const texts = await Promise.all(edges.map(async ({ send }) => (await send('/')).text))
   assert.deepEqual([...texts, ...edges.map(({ count }) => count())], ['shield', 'origin', 2, 2])
