@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { type BigIntStats, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
-import { join, relative, sep } from 'node:path'
+import { isAbsolute, join, relative, sep } from 'node:path'
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
 import { fileText, fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
@@ -368,7 +368,8 @@ function resolveEntry(
     if (!own.isSymbolicLink()) return 'special'
     const source = realpathSync(path.source)
     const target = relative(top, source).replaceAll(sep, '/')
-    if (target === '..' || target.startsWith('../')) return 'outside'
+    // On Windows, the path to another drive is absolute.
+    if (target === '..' || target.startsWith('../') || isAbsolute(target)) return 'outside'
     if (above.includes(source)) return 'loop'
     const stats = statSync(source, { bigint: true })
     return stats.isFile() || stats.isDirectory() ? { source, target, stats } : 'special'

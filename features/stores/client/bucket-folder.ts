@@ -3,6 +3,7 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readOptionalText, tooLarge } from '../../../base/io/file.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
 import { scanAllFiles, skipText } from '../../../content/io/scan-folder.ts'
@@ -24,22 +25,28 @@ interface ObjectFile {
 }
 
 /**
- * Follows symbolic links as a publication does; `skipped` has the other paths with the reason. A listed file that was
- * deleted is left out. Faults: config/unreadable, content/unsupported, input/invalid, bytes/too-large.
+ * Follows symbolic links within the folder, and refuses any other. A listed file that was deleted is left out.
+ * Faults: config/unreadable, content/unsupported, input/invalid, bytes/too-large.
  */
-export async function readBucketFolder(folder: string): Promise<{ files: ObjectFile[]; skipped: string[] }> {
+export async function readBucketFolder(folder: string): Promise<ObjectFile[]> {
   const listFile = join(folder, objectListName)
   const text = await readOptionalText(listFile, fileLimits.large)
   const listed = text === undefined ? [] : parseJson(objectList, text, 'input/invalid', listFile).objects
   const known = new Map(listed.map(({ file, ...rest }) => [file, rest]))
   const scan = await scanAllFiles(folder)
+  // A script may delete the folder after a success, so no file is left out.
+  const [skipped] = scan.skipped
+  if (skipped !== undefined)
+    throw new Fault('input/invalid', join(folder, skipText(skipped)), {
+      meaning: 'Nothing was stored.',
+      hint: 'Remove it, or replace it with a regular file.',
+    })
   const files: ObjectFile[] = []
-  for (const [file, { sizeBytes: size }] of scan.files) {
+  for (const [file, { source: path, sizeBytes: size }] of scan.files) {
     if (file === objectListName) continue
-    const path = join(folder, file)
     if (size > putBytesMax) throw tooLarge(path, putBytesMax)
     const { key, ...metadata } = known.get(file) ?? { key: file }
     files.push({ path, key, size, metadata })
   }
-  return { files, skipped: scan.skipped.map(skipText) }
+  return files
 }

@@ -283,8 +283,7 @@ export function putObject(
 
 /**
  * Stores each file of a folder under `prefix` and its path, with the metadata that `inxt edge extract` has left there.
- * Other objects stay. `skipped` says which paths are not stored and why, such as links that leave the folder.
- * Faults: config/unreadable, input/invalid, and those of `putObject`.
+ * Other objects stay. Faults: config/unreadable, input/invalid, and those of `putObject`.
  */
 export async function putFolder(
   request: Omit<ObjectRequest, 'key'> & {
@@ -292,10 +291,10 @@ export async function putFolder(
     readonly prefix?: string | undefined
     readonly contentType?: string | undefined
   },
-): Promise<{ readonly objects: number; readonly sizeBytes: number; readonly skipped: readonly string[] }> {
+): Promise<{ readonly objects: number; readonly sizeBytes: number }> {
   const { folder, prefix = '', contentType } = request
-  const { files, skipped } = await readBucketFolder(folder)
-  const stored = { objects: 0, sizeBytes: 0, skipped }
+  const files = await readBucketFolder(folder)
+  const stored = { objects: 0, sizeBytes: 0 }
   const putAll = async (bucket: SiteBucket, advance: (count: number) => void): Promise<void> => {
     for (const [atOnce, alike] of Map.groupBy(files, ({ size }) => putsAtOnce(size)))
       await mapConcurrently(alike, atOnce, async ({ path, key, metadata }) => {

@@ -4,11 +4,10 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { Fault, isFault } from '../../../base/fault.ts'
-import { printableText } from '../../../base/text/printable-text.ts'
 import { timeText } from '../../../cli/commands/publish/publication-options.ts'
 import type { AccountOptions } from '../../../cli/open-chain.ts'
 import { requestFor } from '../../../cli/request-for.ts'
-import { createTerminal, printJson, printWarning } from '../../../cli/terminal.ts'
+import { createTerminal, printJson } from '../../../cli/terminal.ts'
 import { dataLabel } from '../../../client/project/read-project.ts'
 import { atMost } from '../../../edge/semantics/body.ts'
 import { putBytesMax } from '../api/objects.ts'
@@ -80,7 +79,6 @@ export async function bucketPut(
     const { key, ...bucket } = await objectAt(path, typed, options)
     const prefix = key.replace(/[^/]$/, '$&/')
     const stored = await putFolder({ ...bucket, folder: file, prefix, contentType: options.contentType })
-    for (const entry of stored.skipped) printWarning(`not stored: ${printableText(entry)}`)
     if (options.json) return printJson({ path, ...stored })
     return createTerminal().line(
       `Stored ${stored.objects} object${stored.objects === 1 ? '' : 's'} in ${path}.`,
