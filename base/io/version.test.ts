@@ -22,6 +22,14 @@ test('the commit is that of the checkout, and unknown elsewhere', async () => {
     assert.equal(commitOf(folder), hash)
     await write('refs/heads/main', hash.replace('0', 'f'))
     assert.equal(commitOf(folder), hash.replace('0', 'f'))
+    const worktree = join(folder, 'linked')
+    for (const path of [worktree, join(folder, '.git/worktrees/linked')])
+      await mkdir(path, { recursive: true })
+    await writeFile(join(worktree, '.git'), 'gitdir: ../.git/worktrees/linked\n')
+    await write('worktrees/linked/commondir', '../..')
+    await write('worktrees/linked/HEAD', 'ref: refs/heads/other')
+    await write('refs/heads/other', hash)
+    assert.equal(commitOf(worktree), hash)
   } finally {
     await rm(folder, { recursive: true })
   }

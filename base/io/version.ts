@@ -3,8 +3,8 @@
 // In a checkout, the commit is that of the repository. The build writes it into packages as `gitHead`
 // (deploy/build.ts).
 
-import { readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { readFileSync, statSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import packageJson from '../../package.json' with { type: 'json' }
 
 // Test inputs: package.json
@@ -35,13 +35,17 @@ export function versionText({ version, commit } = programVersion()): string {
 export function commitOf(folder: string): string | undefined {
   const read = (...path: string[]): string => readFileSync(join(...path), 'utf8').trim()
   try {
-    const head = read(folder, '.git', 'HEAD')
+    // In a linked worktree, `.git` is a file, and the branches are those of the main checkout (gitrepository-layout).
+    const git = join(folder, '.git')
+    const own = statSync(git).isFile() ? resolve(folder, read(git).replace(/^gitdir: /, '')) : git
+    const head = read(own, 'HEAD')
     if (hashPattern.test(head)) return head
     const name = head.replace(/^ref: /, '')
+    const common = own === git ? git : resolve(own, read(own, 'commondir'))
     try {
-      return read(folder, '.git', name)
+      return read(common, name)
     } catch {
-      const packed = read(folder, '.git', 'packed-refs').split('\n')
+      const packed = read(common, 'packed-refs').split('\n')
       return packed.find(line => line.endsWith(` ${name}`))?.slice(0, 40)
     }
   } catch {
