@@ -4,7 +4,7 @@ import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import { startEdge } from '../../../edge/io/testing-proxy.ts'
 import { chunksOf, noBody } from '../../../edge/semantics/body.ts'
 import { emptyResponse, type Field, type IngressRequest } from '../../../edge/semantics/message.ts'
-import { visitField } from './runtime-fields.ts'
+import { idField, visitField } from './runtime-fields.ts'
 import { assetsOf, type Pipeline } from './site-assets.ts'
 import { visitToken } from './visit-token.ts'
 
@@ -33,6 +33,7 @@ async function passOn(...fields: Field[]): Promise<IngressRequest> {
 test('a request that a function passes on is that of the visitor', async () => {
   const { client, secure, fields, addedFields } = await passOn(
     [visitField, token],
+    [idField, '9f3c41d07be2a655'],
     ['Remote-User', 'ann'],
     ['Via', '1.1 squid'],
     ['CDN-Loop', 'inxt'],

@@ -12,7 +12,7 @@ import {
 } from '../../../edge/semantics/message.ts'
 import { versionLabel } from '../../../edge/sites/version-hosts.ts'
 import type { Binding, BindingRequest, BindingResponse } from './binding-messages.ts'
-import { visitField } from './runtime-fields.ts'
+import { idField, visitField } from './runtime-fields.ts'
 import { readVisit } from './visit-token.ts'
 
 export interface Pipeline {
@@ -47,10 +47,10 @@ export function assetsOf(
   }
 }
 
-/** Removes this edge from CDN-Loop, because the request to the origin adds it again. */
+/** Removes the function's own fields, and this edge from CDN-Loop, where the next hop adds it again. */
 function withoutLastHop(fields: readonly Field[]): Field[] {
   const hops = fieldValue(fields, 'cdn-loop')?.split(',').slice(0, -1).join(',')
-  const others = fields.filter(([name]) => ![passedField, 'cdn-loop'].includes(name.toLowerCase()))
+  const others = fields.filter(([name]) => ![passedField, idField, 'cdn-loop'].includes(name.toLowerCase()))
   return hops ? [...others, ['CDN-Loop', hops]] : others
 }
 
