@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { oldestPeerRelease as version } from '../../base/api/release.ts'
 import { type JsonRoute, readResponse } from '../../base/api/response.ts'
 import { type SettingName, settingDefinitions } from '../../config/all-settings.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
@@ -10,10 +11,8 @@ import { projectRoot } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
 import { lostIn } from './compare-json.ts'
 import { describeCommands, describeExports, describeRoutes } from './describe-interface.ts'
-import { readRecorded, readRows, releasesWith } from './recordings.ts'
+import { readRecorded, readRows } from './recordings.ts'
 import { covers, removedNames, unlisted } from './removed-names.ts'
-
-const version = releasesWith('routes.txt').at(-1)!
 
 /** Fails for a difference that is not in removed-names.ts, and for a line of this kind that covers no difference. */
 function assertListed(kind: string, differences: readonly string[]): void {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** Only the previous release has all of these. Older ones keep their data, and what that data must show. */
+/** Only the newest releases have all of these. Older ones keep their data, and what that data must show. */
 export type RecordedFile =
   | 'release.json'
   | 'commands.txt'
