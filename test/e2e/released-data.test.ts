@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -67,7 +68,9 @@ for (const version of releasesWith('data.tar.gz'))
         writtenBy: programVersion().version,
       })
       assert.match(await readFile(join(data, 'edge.json'), 'utf8'), /"dns.rrl.slip": 3/)
-      const kept = JSON.parse(await readFile(join(data, 'kept-defaults.json'), 'utf8'))
+      // Only a conversion writes this file.
+      const file = join(data, 'kept-defaults.json')
+      const kept = existsSync(file) ? JSON.parse(await readFile(file, 'utf8')) : {}
       assert.equal(kept['origin.defaultCheck'], ['0.4.0', '0.5.0'].includes(version) ? 'off' : undefined)
     })
 

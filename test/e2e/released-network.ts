@@ -16,12 +16,12 @@ import { unlisted } from '../releases/removed-names.ts'
 import * as sample from '../releases/sample-network.ts'
 import { startCommandProcess } from './command-process.ts'
 
-/** Sentences for people, which may be reworded. */
-const wording = /\.what$/
-/** The address of an earlier version has gained the token that opens it. */
-const withoutTokens = (output: unknown): unknown =>
+/** Sentences for people may be reworded, and the stop that ended a recording is among the past problems. */
+const changeable = /\.what$|^network history\.problems$/
+/** Before release 0.10.0, the address of an earlier version had no token. A recorded token must stay the same. */
+const withoutNewTokens = (output: unknown, recorded: unknown): unknown =>
   JSON.parse(JSON.stringify(output), (key, value) =>
-    key === 'url' && value ? withoutLinkToken(value) : value,
+    key === 'url' && value && !JSON.stringify(recorded).includes(value) ? withoutLinkToken(value) : value,
   )
 const clockFile = pathToFileURL(join(projectRoot, 'test', 'releases', 'shifted-clock.mjs'))
 
@@ -79,8 +79,9 @@ export async function openReleasedNetwork(
     const lost: string[] = []
     // In reverse, because a query of a database adds to the history of the network.
     for (const [line, output] of Object.entries(recorded('outputs.json')).reverse()) {
-      const mustEqual = (path: string) => !sample.stateCommands.includes(line) && !wording.test(path)
-      if (isWanted(line)) lost.push(...lostIn(output, withoutTokens(await run('ada', line)), mustEqual, line))
+      const mustEqual = (path: string) => !sample.stateCommands.includes(line) && !changeable.test(path)
+      if (!isWanted(line)) continue
+      lost.push(...lostIn(output, withoutNewTokens(await run('ada', line), output), mustEqual, line))
     }
     return unlisted(lost.map(line => `output ${line}`))
   }
