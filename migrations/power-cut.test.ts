@@ -48,6 +48,7 @@ for (const release of fs
     using temporary = fs.mkdtempDisposableSync(join(tmpdir(), 'inxt-power-cut-'))
     execFileSync('tar', ['-xzf', join(releases, release, 'data.tar.gz'), '-C', temporary.path, 'edge'])
     const folder = join(temporary.path, 'edge')
+    const isCurrent = (await readFormatMark(folder))?.version === folderFormat
     const cuts: string[] = []
     const cut = async (): Promise<void> => {
       cuts.push(join(temporary.path, `${cuts.length}`))
@@ -69,7 +70,7 @@ for (const release of fs
       renames.mock.restore()
       syncBuiltinESMExports()
     }
-    assert.ok(cuts.length > migrations.length + 4)
+    assert.ok(isCurrent ? cuts.length === 0 : cuts.length > migrations.length + 4, `${cuts.length} cuts`)
     const whole = contentOf(folder)
     for (const [i, copy] of cuts.entries()) {
       // An earlier release may start only before the first change.
