@@ -24,11 +24,12 @@ import { dataText } from '../../resolver/wire/presentation.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import type { Parent } from './ask-parent.ts'
-import { isChallengeAlias, sitesByName } from './early-certificates.ts'
+import { isChallengeAlias } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
 import { isCutOff } from './listed-servers.ts'
 import { isProxyAddress } from './provider-records.ts'
 import { answeringFirst, askServers, queriesAtOnce, scanZone } from './scan-zone.ts'
+import { sitesByName } from './site-hosts.ts'
 
 /** Stands for the records of a server that did not respond. */
 const noAnswer = 'no answer'

@@ -4,13 +4,11 @@ import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
 import { weeklyCertificatesMax } from '../../config/certificate-settings.ts'
-import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
-import { targetOf } from '../../resolver/changes/name-index.ts'
-import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
-import { parseName } from '../../resolver/wire/name.ts'
+import { impliedNames } from '../../resolver/changes/implied-records.ts'
+import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { challengeAlias, challengeName, isAliasLabel } from '../../resolver/zone/acme-challenges.ts'
 import { hasCertificate } from '../checks/visit-host.ts'
-import { hostOf } from './guard-domain.ts'
+import { siteHosts } from './site-hosts.ts'
 
 const hostsAtOnce = 8
 
@@ -29,35 +27,6 @@ export interface CheckedCertificate extends EarlyCertificate {
 /** Whether a set is the `record` of an early certificate. Only the present provider needs it. */
 export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
   type === 'CNAME' && isAliasLabel(entries[0]!.data.split('.')[1] ?? '')
-
-/** Returns the hosts that will show a site, also through aliases, as resolver/changes/zone-records.ts finds them. */
-export function siteHosts(domain: string, sets: readonly RecordSet[], implied = impliedNames): Set<string> {
-  return new Set([...sitesByName(domain, sets, implied).keys()].map(name => hostOf(name, domain)))
-}
-
-/**
- * Returns the site that each of those names shows. Undefined stands for the site of the claim, which only the `implied`
- * names can show.
- */
-export function sitesByName(
-  domain: string,
-  sets: readonly RecordSet[],
-  implied = impliedNames,
-): Map<string, string | undefined> {
-  const apex = parseName(domain)
-  const byKey = new Map(sets.map(set => [setKey(set), set.entries]))
-  const entriesOf = (name: string, type: string) => byKey.get(setKey({ name, type })) ?? []
-  const names = [
-    ...sets.flatMap(({ name, type }) => (type === 'SITE' ? name : [])),
-    ...implied.filter(name => showsClaimedSite({ apex, settings: {}, entriesOf }, name)),
-  ]
-  const isOnlyAlias = ({ name, type }: RecordSet): boolean =>
-    (type === 'CNAME' || type === 'ALIAS') && addressKinds.flatMap(kind => entriesOf(name, kind)).length === 1
-  const aliases = Map.groupBy(sets.filter(isOnlyAlias), ({ entries }) => targetOf(entries[0]!, apex))
-  const found = new Map(names.map(name => [name, entriesOf(name, 'SITE')[0]?.data]))
-  for (const [name, site] of found) for (const alias of aliases.get(name) ?? []) found.set(alias.name, site)
-  return found
-}
 
 /** Edges use the certificate of a wildcard for the hosts beside it. */
 const certificateOf = (host: string, hosts: ReadonlySet<string>): string =>

@@ -5,10 +5,8 @@ import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
-import { RuleFiles } from '../proxy/origin-settings.ts'
-import { readLiveVersionOn } from '../publish/read-live-version.ts'
 import type { DomainSession } from './domain-session.ts'
-import { siteHosts, sitesByName } from './early-certificates.ts'
+import { siteHosts, sitesByName } from './site-hosts.ts'
 
 const sitesAtOnce = 8
 
@@ -50,6 +48,9 @@ export async function requireOriginsKept(session: DomainSession, draft: Draft): 
 /** Skips a site that the caller may not read. */
 async function findLoops(session: DomainSession, sites: readonly string[], hosts: ReadonlySet<string>) {
   const loops = await mapConcurrently([...new Set(sites)], sitesAtOnce, async site => {
+    // Most changes of records name no site, and need not load this code.
+    const { RuleFiles } = await import('../proxy/origin-settings.ts')
+    const { readLiveVersionOn } = await import('../publish/read-live-version.ts')
     const chain = await session.chain()
     const files = await readLiveVersionOn(chain, session.network, site, RuleFiles.read).catch(withoutFault)
     const origins = files?.settings.origins ?? []

@@ -7,8 +7,8 @@ import { readRights } from '../access/rights.ts'
 import { readLiveProtection } from '../rules/keep-protection.ts'
 import { lostProtection, type Protection, protectionOfFile } from '../rules/lost-protection.ts'
 import type { DomainSession } from './domain-session.ts'
-import { sitesByName } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
+import { sitesByName } from './site-hosts.ts'
 
 interface MovedHost {
   readonly host: string

@@ -6,7 +6,7 @@ import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { impliedNames, removeImpliedRecords } from '../../resolver/changes/implied-records.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
-import { isChallengeAlias, siteHosts } from './early-certificates.ts'
+import { isChallengeAlias } from './early-certificates.ts'
 import { setRecords } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
 import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
@@ -14,6 +14,7 @@ import { type OriginSite, planOriginSites } from './origin-sites.ts'
 import { namesWithoutServer, providerRecords, requireOwnMail } from './provider-records.ts'
 import type { PlacedSite } from './publish-origin-sites.ts'
 import type { ImportedZone } from './read-export.ts'
+import { siteHosts } from './site-hosts.ts'
 
 export interface ImportChoices {
   readonly domain: string
