@@ -44,7 +44,8 @@ const testMs = 600_000
  */
 const idleShareMin = 0.15
 const processesPerCoreMax = 3
-const runMs = 45 * 60_000
+/** Ends a run that hangs. On two cores, the system tests take 20 minutes, and over 45 if the host is busy. */
+const runMs = 70 * 60_000
 
 /** parseArgs has no option whose value may be left out. */
 const args = process.argv.slice(2).map((arg, i, all) => {
@@ -147,6 +148,8 @@ async function runProcesses(processes: readonly (readonly string[])[], signal: A
   for (const files of processes) {
     while (!(await Promise.race([hasRoom(), Promise.race(running).then(() => false)])))
       if (running.size >= processesPerCoreMax * cores) await Promise.race(running)
+    // The report then ends with the files that were running, one of which may hang.
+    if (signal.aborted) break
     const one: Promise<unknown> = runProcess(files, report, signal).finally(() => running.delete(one))
     running.add(one)
   }
