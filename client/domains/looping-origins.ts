@@ -10,8 +10,11 @@ import { siteHosts, sitesByName } from './site-hosts.ts'
 
 const sitesAtOnce = 8
 
-const advice = (site: string): string =>
-  `Give the server a host with its own A or AAAA record, and run \`inxt proxy ${site} --url URL\` with that host. ` +
+const advice = ({ site, isFallback }: { site: string; isFallback: boolean }): string =>
+  'Give the server a host with its own A or AAAA record, and ' +
+  (isFallback
+    ? 'put that host into "fallbacks". '
+    : `run \`inxt proxy ${site} --url URL\` with that host. `) +
   'If its certificate is for the old one, first set "tlsName" in _proxy.json.'
 
 /** Returns a problem for each such origin of the sites that a zone shows. */
@@ -23,9 +26,7 @@ export async function originProblems(
   const { label } = await session.claim()
   const sites = [...sitesByName(session.domain, sets, implied).values()].flatMap(site => site ?? label ?? [])
   const loops = await findLoops(session, sites, siteHosts(session.domain, sets, implied))
-  return loops.map(
-    ({ site, origin }) => `the origin ${origin} of ${site} leads to the edges. ${advice(site)}`,
-  )
+  return loops.map(loop => `the origin ${loop.origin} of ${loop.site} leads to the edges. ${advice(loop)}`)
 }
 
 /** Checks the sites that a draft gives to a host. A key file works without the chain. Fault input/invalid. */
@@ -40,8 +41,8 @@ export async function requireOriginsKept(session: DomainSession, draft: Draft): 
   const [loop] = await findLoops(session, sites, siteHosts(domain, sets, []))
   if (loop === undefined) return
   throw new Fault('input/invalid', `the origin ${loop.origin} of ${loop.site} would lead to the edges`, {
-    meaning: 'The site would fail when the old address expires, so nothing was changed.',
-    hint: advice(loop.site),
+    meaning: 'That origin would fail when the old address expires, so nothing was changed.',
+    hint: advice(loop),
   })
 }
 
@@ -51,10 +52,14 @@ async function findLoops(session: DomainSession, sites: readonly string[], hosts
     // Most changes of records name no site, and need not load this code.
     const { RuleFiles } = await import('../proxy/origin-settings.ts')
     const { readLiveVersionOn } = await import('../publish/read-live-version.ts')
+    const { parseProxyFile } = await import('../../edge/sites/proxy-file.ts')
     const chain = await session.chain()
     const files = await readLiveVersionOn(chain, session.network, site, RuleFiles.read).catch(withoutFault)
-    const origins = files?.settings.origins ?? []
-    return origins.filter(url => hosts.has(URL.parse(url)?.hostname ?? '')).map(origin => ({ site, origin }))
+    const { origins = [], rules = '' } = files?.settings ?? {}
+    const settings = parseProxyFile(rules).settings?.origins ?? {}
+    return [...origins, ...Object.values(settings).flatMap(({ fallbacks }) => fallbacks)]
+      .filter(url => hosts.has(URL.parse(url)?.hostname ?? ''))
+      .map(origin => ({ site, origin, isFallback: !origins.includes(origin) }))
   })
   return loops.flat()
 }

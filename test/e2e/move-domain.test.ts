@@ -215,7 +215,9 @@ describe('moving a signed domain to the edges', { skip }, () => {
 
   test('the host of an origin cannot become its site, and the check finds an origin at the edges', async () => {
     await lab.type(`inxt domain dns set example.com depot A ${providerAddress}`)
-    await lab.type('inxt proxy front https://depot.example.com --yes')
+    await lab.type('inxt proxy front https://depot.example.com --fallback https://spare.example.com --yes')
+    const ofFallback = await lab.try('inxt domain dns set example.com spare SITE front')
+    assert.match(ofFallback.stderr, /spare\.example\.com of front would lead to the edges.*"fallbacks"/s)
     const { stderr } = await lab.try('inxt domain dns set example.com depot SITE front')
     assert.match(stderr, /the origin https:\/\/depot\.example\.com of front would lead to the edges/)
     await lab.atEdges('+short depot.example.com A', new RegExp(providerAddress))
