@@ -2,7 +2,10 @@
 
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
+import { secretNotes } from '../../edge/sites/check-proxy-settings.ts'
+import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { visitHost } from '../checks/visit-host.ts'
+import type { OnProgress } from '../operations/progress.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { planPublication } from '../publish/dry-run.ts'
 import { encryptedPath } from '../publish/internal-paths.ts'
@@ -54,10 +57,25 @@ export async function changeOrigin(request: OriginRequest): Promise<Publication>
   request.onBefore?.(before.settings)
   const files = before.changed(request)
   const source = { message: 'Change the origin settings' }
-  const published = await publishRuleFiles(files, { ...request, name: await siteOf(request), source })
-  for (const note of published.ruleNotes) request.onWarning?.(note)
+  const name = await siteOf(request)
+  const isReplaced = await warnOfSecrets(request, files.get(proxyFileName) ?? '{}')
+  const onProgress: OnProgress = event => isReplaced(event.title) || request.onProgress?.(event)
+  const published = await publishRuleFiles(files, { ...request, name, source, onProgress })
+  for (const note of published.ruleNotes) if (!isReplaced(note)) request.onWarning?.(note)
   await warnOfOrigin(request, published)
   return published
+}
+
+/** Returns a test for the note that this warning replaces. That note is written without knowing the secrets. */
+async function warnOfSecrets(request: SiteRequest, rules: string): Promise<(text: string) => boolean> {
+  const file = parseProxyFile(rules).settings!
+  const [general] = secretNotes(file)
+  if (general === undefined) return () => false
+  const { listSecrets } = await import('../secrets/site-secrets.ts')
+  const secrets = (await listSecrets(request).catch(withoutFault)) ?? []
+  const stored = secrets.flatMap(({ key, isPreview }) => (isPreview ? [] : key))
+  for (const note of secretNotes(file, stored)) request.onWarning?.(note)
+  return text => text.endsWith(general)
 }
 
 /**

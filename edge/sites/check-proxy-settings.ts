@@ -2,6 +2,7 @@
 
 import { environmentFile } from './environment-file.ts'
 import { samplePath } from './path-pattern.ts'
+import type { ProxyFile } from './proxy-file.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
 import { tunnelIn } from './redirects.ts'
@@ -34,11 +35,7 @@ export function checkProxySettings(
   }
   if (proxy.file.cache.length > 0 && redirects.origins.length === 0)
     notes.push('cache rules apply to origins, and the site has none: use _headers for files')
-  const secrets = secretNamesOf(proxy)
-  if (secrets.length > 0)
-    notes.push(
-      `requests fail unless these secrets are set: ${secrets.join(', ')}; check with inxt secret list`,
-    )
+  notes.push(...secretNotes(proxy.file))
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
   const settingFiles = new Set<string>([failurePageName, smokeTestFile, environmentFile, ...ruleFiles])
   const pages = [...files].filter(path => !settingFiles.has(path))
@@ -60,12 +57,14 @@ export function checkProxySettings(
   return { errors, notes }
 }
 
-function secretNamesOf({ origins, file }: ProxySettings): string[] {
+/** Returns a note unless the secrets that the file names are all among the `stored` ones. */
+export function secretNotes({ origins, access }: ProxyFile, stored: readonly string[] = []): string[] {
   const names = [
-    ...[...origins.values()].flatMap(one => [...Object.values(one.secretHeaders), one.clientCertificate]),
-    ...file.access.map(rule => rule.passwordSecret),
+    ...Object.values(origins).flatMap(one => [...Object.values(one.secretHeaders), one.clientCertificate]),
+    ...access.map(rule => rule.passwordSecret),
   ]
-  return [...new Set(names)].filter(name => name !== undefined)
+  const unset = [...new Set(names)].filter(name => name !== undefined && !stored.includes(name)).join(', ')
+  return unset ? [`requests fail unless these secrets are set: ${unset}; check with inxt secret list`] : []
 }
 
 const sampleOf = (path: string): string[] => samplePath(patternOf(path))

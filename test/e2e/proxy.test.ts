@@ -77,6 +77,17 @@ describe('a site that is nothing but its origin', () => {
     assert.deepEqual(JSON.parse(outputOf(await run('proxy', 'windows'))), settings)
   })
 
+  test('names only those secrets of its rules that are not set', async () => {
+    const [secrets, file] = [join(shared.folder, 'windows.env'), join(shared.folder, 'windows.json')]
+    await writeFile(secrets, 'STORED=proof\n')
+    await json('secret', 'import', secrets, 'windows', '--yes')
+    const access = ['STORED', 'ABSENT'].map(name => ({ path: `/${name}/*`, passwordSecret: name }))
+    await writeFile(file, JSON.stringify({ access }))
+    const { code, stdout, stderr } = await run('proxy', 'windows', '--rules', file)
+    assert.equal(code, 0, stderr)
+    assert.deepEqual((stdout + stderr).match(/secrets are set: [^;]*/g), ['secrets are set: ABSENT'])
+  })
+
   test('gets the Host of the visitor, and is purged at every edge', async () => {
     assert.equal((await send(shared.network.edges[0]!, '/a')).text, '1 front.inxt undefined')
     assert.deepEqual([await versionsAt('/a'), await versionsAt('/b')], ['1', '1'])
