@@ -38,7 +38,10 @@ test('finds a devnet that runs in another folder', async t => {
   const write = (chainPid: number): Promise<void> =>
     writeNetwork(join(folder, 'devnet'), { ...network, addressesFile: 'addresses.json', chainPid })
   await write(process.pid)
-  await assert.rejects(openDevnet(elsewhere), { code: 'config/unreadable', hint: /with sudo.* add --data/ })
+  await assert.rejects(openDevnet(elsewhere), {
+    code: 'config/unreadable',
+    hint: /with sudo.* add --data.*inxt edge restore/,
+  })
   await rememberDevnet(join(folder, 'devnet'))
   assert.equal((await openDevnet(elsewhere)).chainPid, process.pid)
   // No process has this number on Linux.

@@ -69,7 +69,8 @@ export async function openDevnet(folder: string): Promise<Network> {
         added === undefined
           ? 'Use `inxt network join INVITATION` or `inxt network add URL`, or start one here with `inxt devnet`. ' +
             'On a server, run the command with sudo, after `inxt network create` or `inxt edge join`. ' +
-            'If its edge runs without systemd, add --data with its data folder.'
+            'If its edge runs without systemd, add --data with its data folder. ' +
+            'To replace a lost server from its backup, create no network, and run `sudo inxt edge restore FILE`.'
           : `Run \`inxt network use ${added}\`, or add --network.`,
     })
   }
