@@ -10,6 +10,7 @@ import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { knownBlock, type Network } from '../network/network-profile.ts'
+import { askEpoch } from './ask-epoch.ts'
 import { keepFirstReads } from './first-reads.ts'
 
 /** Keeps the known edges if none answers. Fault chain/disputed. */
@@ -22,9 +23,9 @@ export async function followNetwork(network: Network, addresses: Addresses): Pro
     // The proof downloads the chain, which may need a key.
     for (const file of [network.walletFile, keyVariableFile]) await offerWalletFile(network.addresses, file)
     const found = await findEdges({ suffix, known, genesis: builtIn!.genesis, newest: network.block })
-    return found.length === 0 ? undefined : followEdges({ suffix, chainId, known: found })
+    return found.length === 0 ? undefined : followEdges({ suffix, chainId, known: found, askEpoch })
   }
-  const following = followEdges({ suffix, chainId, known })
+  const following = followEdges({ suffix, chainId, known, askEpoch })
   // The edge that was chosen last time is nearly always chosen again.
   await using stack = new AsyncDisposableStack()
   const likely = stack.adopt(new EdgeRpc(edgeUrls(known.slice(0, 1))), one => one.close())

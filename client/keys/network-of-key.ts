@@ -4,6 +4,7 @@ import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
 import { addressList } from '../../registry-contract/built-in/split.ts'
 import type { KeyToken } from '../../registry-contract/signed/key-token.ts'
+import { askEpoch } from '../io/ask-epoch.ts'
 import { keepFirstReads } from '../io/first-reads.ts'
 import { followNetwork, profileFromEdges } from '../io/follow-network.ts'
 import { listNetworks, openNetwork, profileAt, readProfile } from '../io/network-list.ts'
@@ -40,7 +41,7 @@ async function followIfPrivate(network: Network): Promise<Network> {
 
 async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
   const askEdges = async (): Promise<Network> => {
-    const urls = await followEdges({ suffix, known: edges })
+    const urls = await followEdges({ suffix, known: edges, askEpoch })
     if (urls === undefined)
       throw new Fault('chain/unreachable', `No edge of the network answers (${addressList(edges)}).`)
     const profile = await profileFromEdges(urls)

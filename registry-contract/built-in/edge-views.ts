@@ -29,6 +29,12 @@ export function agree(a: EdgeView, b: EdgeView): boolean {
   return a.edges.every(edge => accepts(b, edge)) && b.edges.every(edge => accepts(a, edge))
 }
 
+/** Returns whether two servers have one key. A single server with two addresses lists the same one at both. */
+export function areRivals(a: EdgeView, b: EdgeView): boolean {
+  const addressIn = ({ edges }: EdgeView) => edges.find(({ peerKey }) => peerKey === a.edge.peerKey)?.address
+  return a.edge.peerKey === b.edge.peerKey && addressIn(a) !== addressIn(b)
+}
+
 /**
  * Returns the newest view of an edge that all others accept, or undefined if they disagree. `untrusted` are servers
  * that only DNS names: they can object, but are never followed.

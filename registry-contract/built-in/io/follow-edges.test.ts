@@ -3,12 +3,12 @@ import { test } from 'node:test'
 import type { ChainPeer } from '../blocks.ts'
 import { edgeUrls } from '../edge-urls.ts'
 import { type Following, followEdges } from './follow-edges.ts'
-import { startEdge } from './testing-edge.ts'
+import { newKey, startEdge } from './testing-edge.ts'
 import { TestNetwork } from './testing-network.ts'
 
 const patience = { firstMs: 60_000, agreedMs: 60_000, aloneMs: 60_000, removedMs: 60_000 }
 const follow = (known: ChainPeer[], more?: Partial<Following>) =>
-  followEdges({ suffix: 'cdn.test', known, patience, ...more })
+  followEdges({ suffix: 'cdn.test', known, patience, askEpoch: async () => assert.fail(), ...more })
 
 /** `says`: each edge's height, followed by the edges that it lists. */
 const rows: [what: string, known: string, says: Record<string, string>, followed: string | undefined][] = [
@@ -54,4 +54,21 @@ test('DNS finds an edge that has moved; another server in DNS can object, but is
   assert.equal(await follow([{ ...old, address: '127.0.0.3' }], dns), undefined)
   await assert.rejects(follow([old], dns), { code: 'chain/disputed' })
   assert.equal(await follow([old], { ...dns, chainId: dns.chainId + 1 }), edgeUrls([old]))
+})
+
+test('of two servers with one key, the later restore is followed, although its chain is shorter', async t => {
+  await using network = await TestNetwork.found()
+  const { addresses } = network
+  const key = newKey()
+  const old = await startEdge(t, '127.0.0.1', 0, key)
+  const restored = await startEdge(t, '127.0.0.2', old.httpPort, key)
+  Object.assign(old.says, { height: 9, edges: [old], addresses })
+  Object.assign(restored.says, { height: 2, edges: [restored], addresses })
+  const askEpoch = async ({ address }: ChainPeer) => Number(address === restored.address)
+  const inDns = ({ address }: ChainPeer) => ({ lookUp: async () => [address] })
+  assert.equal(await follow([old], { ...inDns(restored), askEpoch }), edgeUrls([restored]))
+  assert.equal(await follow([restored], { ...inDns(old), askEpoch }), edgeUrls([restored]))
+  // A test restore lists its original, and nobody is asked for an epoch.
+  restored.says.edges = [old]
+  assert.equal(await follow([old], inDns(restored)), edgeUrls([old]))
 })

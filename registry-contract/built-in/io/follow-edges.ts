@@ -9,6 +9,7 @@ import { distinctPeers, edgeUrls, parseEdgeUrls } from '../edge-urls.ts'
 import {
   accepts,
   agree,
+  areRivals,
   chooseView,
   disagreement,
   type EdgeView,
@@ -34,9 +35,12 @@ export interface Following extends Pick<Search, 'suffix' | 'known' | 'lookUp'> {
   /** Excludes the servers of an earlier network with the same suffix, to which DNS may still lead. */
   readonly chainId?: number | undefined
   readonly patience?: typeof usualPatience
+  /** Returns a number that rises with each restore of the edge. */
+  readonly askEpoch: (edge: ChainPeer) => Promise<number>
 }
 
 interface Result {
+  readonly following: Following
   readonly at: number
   readonly urls: string
   readonly hasWaited: boolean
@@ -45,7 +49,7 @@ interface Result {
 /** Last result, by the URLs that it began or ended with. */
 const results = new Map<string, Result>()
 
-/** Returns the URLs of the edges, the best first, or undefined if none answers. Fault chain/disputed. */
+/** Returns the URLs of the edges, the best first, or undefined if none answers. Faults: chain/disputed, net/*. */
 export async function followEdges(following: Following): Promise<string | undefined> {
   noteSuffix(following.suffix)
   const known = edgeUrls(following.known)
@@ -61,19 +65,17 @@ export async function followEdges(following: Following): Promise<string | undefi
     if (chosen === undefined) throw disagreement(following.suffix, survey.views, survey.untrusted)
   }
   const urls = edgeUrls(distinctPeers([chosen.edge, ...chosen.edges]))
-  const result = { at: Date.now(), urls, hasWaited: survey.hasWaited }
+  const result = { following, at: Date.now(), urls, hasWaited: survey.hasWaited }
   results.set(known, result).set(urls, result)
   return urls
 }
 
 /** Renews an earlier result, for a program that keeps its network open. Other URLs are returned as they are. */
-export async function followAgain(
-  { suffix, chainId }: Pick<Following, 'suffix' | 'chainId'>,
-  urls: string,
-): Promise<string> {
+export async function followAgain({ chainId }: Pick<Following, 'chainId'>, urls: string): Promise<string> {
   const last = results.get(urls)
   if (last === undefined || isFresh(last)) return last?.urls ?? urls
-  const present = (await followEdges({ suffix, chainId, known: parseEdgeUrls(last.urls) })) ?? last.urls
+  const known = parseEdgeUrls(last.urls)
+  const present = (await followEdges({ ...last.following, chainId, known })) ?? last.urls
   results.set(urls, results.get(present)!)
   return present
 }
@@ -123,7 +125,19 @@ class Survey {
     const views = [...this.#trustedViews(), ...(this.#earlier?.views.filter(isSilent) ?? [])]
     const justFound = this.#views.filter(view => !this.#trusted.has(view.edge.peerKey) && isRegistered(view))
     const untrusted = [...justFound, ...(this.#earlier?.untrusted.filter(isSilent) ?? [])]
-    return { views, untrusted, hasWaited }
+    return { views: await this.#withoutReplaced(views), untrusted, hasWaited }
+  }
+
+  /** A server that a restore has replaced has the key of its successor, and often the longer chain. */
+  async #withoutReplaced(views: readonly EdgeView[]): Promise<EdgeView[]> {
+    const epochs = await Promise.all(
+      views.map(view =>
+        views.some(other => areRivals(view, other)) ? this.#following.askEpoch(view.edge) : 0,
+      ),
+    )
+    return views.filter(
+      (view, i) => !views.some((other, j) => areRivals(view, other) && epochs[j]! > epochs[i]!),
+    )
   }
 
   #start(work: () => Promise<void>): void {

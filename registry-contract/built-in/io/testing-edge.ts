@@ -10,9 +10,10 @@ import type { ChainPeer } from '../blocks.ts'
 import { edgeUrls } from '../edge-urls.ts'
 import { peerKeyOf, type RpcRequest, rpcText, signText } from '../signatures.ts'
 
+export const newKey = () => generateKeyPairSync('ed25519').privateKey
+
 /** A test changes what the edge `says`. With an empty list it never answers. */
-export async function startEdge(t: TestContext, address = '127.0.0.1', port = 0) {
-  const { privateKey } = generateKeyPairSync('ed25519')
+export async function startEdge(t: TestContext, address = '127.0.0.1', port = 0, privateKey = newKey()) {
   const says = { height: 1, edges: [] as ChainPeer[], addresses: {} }
   const server = createPinnedServer(async (request, response) => {
     if (request.method !== 'POST') return void response.writeHead(404).end()
