@@ -1,11 +1,14 @@
 // A team without a partner restores its only server at another address, and the old one comes back.
 
 import assert from 'node:assert/strict'
-import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { replacedExitCode } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { askEpoch } from '../../client/io/ask-epoch.ts'
+import { edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
 import { partnerApi } from '../../services/partners/api.ts'
 import { readEpochState } from '../../services/partners/epochs/epoch-file.ts'
 import { resumePrivateEdge, runInxt, startInxt, startPrivateEdge } from '../harness/launcher.ts'
@@ -32,11 +35,15 @@ test('the restore says what is lost, and the old server stops when it returns', 
   )
   const [host] = await original.printed(/e-\w+\.ns\.cdn\.example\.org\./)
   outputOf(await inxt(`edge backup backup.tar.gz --data ${oldData}`))
+  await mkdir(join(cwd, 'site'))
+  await writeFile(join(cwd, 'site', 'index.html'), 'after the backup')
+  for (const site of ['late', 'later']) outputOf(await inxt(`publish site ${site} --yes --data ${oldData}`))
   await original.stop()
 
   const place = `--data ${newData} --address ${newAddress} --listen ${newAddress}`
   const { stderr } = await inxt(`edge restore backup.tar.gz ${place} --original-is-gone`)
   assert.match(stderr, /all changes after .* are lost\. Members, keys and pages that you removed since come/)
+  assert.match(stderr, /keep the old server switched off/)
   const records = ['. SOA ns. h. 1 60 60 60 60', '. NS ns.', `ns. A ${root}`, `cdn.example.org. NS ${host}`]
   await writeFile(join(cwd, 'root.zone'), ['$TTL 60', ...records, `${host} A ${newAddress}`, ''].join('\n'))
   await stack.use(startInxt(['serve', 'dns', '.=root.zone', '--dns', `${root}:53`], launch)).printed(/ready/)
@@ -56,8 +63,23 @@ test('the restore says what is lost, and the old server stops when it returns', 
   assert.match(returned.output(), /replaced by a restore at 127\.0\.77\.2/)
   assert.equal(successor.child.exitCode, null)
 
+  // Without the parent zone, the old server cannot know. A command that finds both prefers the new one.
+  await rm(join(oldData, 'epoch.json'))
+  const unaware = stack.use(startInxt([...words, '--set', 'domains.roots=127.0.77.54'], launch))
+  await unaware.printed(/edge serves/)
+  const { peerKey } = (await readEpochState(newData)).own!
+  const known = [oldAddress, newAddress].map(address => ({ address, httpPort: 80, peerKey }))
+  assert.equal(await followEdges({ suffix: 'cdn.example.org', known, askEpoch }), edgeUrls(known.slice(1)))
+
   // The timer of the old server still runs, and must not delete the archives of the new one.
   await mkdir(join(cwd, 'archives'))
   for (const data of [newData, oldData]) outputOf(await inxt(`edge backup archives --keep 1 --data ${data}`))
-  assert.equal((await readdir(join(cwd, 'archives'))).length, 2)
+  const archives = await readdir(join(cwd, 'archives'))
+  assert.equal(archives.length, 2)
+  assert.equal(
+    await until('the archive stops the old server', 60_000, async () => unaware.child.exitCode ?? undefined),
+    replacedExitCode,
+  )
+  outputOf(await inxt(`edge extract archives/${archives.find(name => /copy/.test(name))} site late rescued`))
+  assert.equal(await readFile(join(cwd, 'rescued', 'index.html'), 'utf8'), 'after the backup')
 })

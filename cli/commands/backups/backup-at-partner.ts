@@ -12,11 +12,11 @@ import { recordDestination } from '../../../services/backups/io/destinations.ts'
 import { lostHint } from '../../../services/backups/io/schedule.ts'
 import { openScratchFolder } from '../../../services/backups/io/scratch-folder.ts'
 import { type BackupSource, writeBackup } from '../../../services/backups/io/write-backup.ts'
-import { confirmationHint, readOriginal } from '../../../services/chain/restore-mark.ts'
 import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { backupsFolder } from '../../../services/partners/io/backup-files.ts'
 import { openWire } from '../../../services/partners/io/open-wire.ts'
 import { uploadBackup } from '../../../services/partners/io/upload-backup.ts'
+import { refuseTestRestore } from './protect-backups.ts'
 import { partnersWithKey } from './saved-partners.ts'
 
 const timeout = 12 * 3_600_000
@@ -28,10 +28,7 @@ const printedError = v.pipe(
 
 export async function backUpAtPartner(typed: string, source: BackupSource): Promise<AddedBackup> {
   const { data, settings } = source
-  if (await readOriginal(data))
-    throw new Fault('input/invalid', 'a test restore must not replace the backups of its original', {
-      hint: confirmationHint(data),
-    })
+  await refuseTestRestore(source)
   const owned = (await partnersWithKey(data, typed))[0]!
   await using stack = new AsyncDisposableStack()
   const file = join(stack.use(await openScratchFolder()).path, 'backup')

@@ -4,7 +4,7 @@ import { fstatSync } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { sizeText } from '../../../base/bytes.ts'
-import { Fault, withoutFault } from '../../../base/fault.ts'
+import { asFault, Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
@@ -15,6 +15,7 @@ import {
   type AddedBackup,
   addBackup,
   incompleteEnd,
+  listBackups,
   recordingResult,
 } from '../../../services/backups/io/backup-folder.ts'
 import { isOffDisk, recordDestination, requireMounted } from '../../../services/backups/io/destinations.ts'
@@ -22,10 +23,10 @@ import { pipeIntoCommand } from '../../../services/backups/io/pipe-into-command.
 import { lostHint, type Period, readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
 import { type BackupSource, streamBackup, writeBackup } from '../../../services/backups/io/write-backup.ts'
 import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
-import { readSuccessor } from '../../../services/partners/epochs/epoch-file.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { backUpAtPartner } from './backup-at-partner.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
+import { refuseReplaced, refuseTestRestore } from './protect-backups.ts'
 import { partnersWithKey } from './saved-partners.ts'
 
 interface BackupOptions extends EdgeOptions {
@@ -151,6 +152,8 @@ export async function backUpIntoCommand(pipe: string, options: BackupOptions): P
     { folder: standardStream, pipe },
     async () => {
       const source = await sourceOf(options)
+      await refuseTestRestore(source)
+      await refuseReplaced(source)
       const backup = await pipeIntoCommand(pipe, async write => {
         const written = await streamBackup(write, source)
         if (written.lost.length === 0) return written
@@ -173,6 +176,7 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   if (keep === undefined && !typed.endsWith('/') && !present?.isDirectory()) {
     // The name may be that of a folder on a disk that is not mounted.
     if (present === undefined) await requireMounted((await sourceOf(options)).data, path)
+    if (present?.isFile()) await refuseReplaced(await sourceOf(options), path)
     // The earlier archive may have the only copy of what this one lacks.
     const ifIncomplete = present === undefined ? path : path.replace(/\.tar\.gz$/, '') + incompleteEnd
     return intoFolder(dirname(path), options, async source => ({
@@ -183,7 +187,8 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   // Settings that cannot be read are a failed backup too.
   return recordingResult(options.data ?? (await sourceOf(options)).data, { folder: path }, () =>
     intoFolder(path, options, async source => {
-      const isReplaced = (await readSuccessor(source.data)) !== undefined
+      const { earlier } = await listBackups(path, source.peer, false)
+      const isReplaced = (await refuseReplaced(source, earlier.at(-1)).catch(asFault)) !== undefined
       return addBackup({ folder: path, peer: source.peer, keep, isReplaced }, source)
     }),
   )

@@ -26,6 +26,10 @@ export const olderStateWarning = (date: string): string =>
   'those changes. Zones that you signed since come back unsigned, and newer DNSSEC keys are gone. Remove their DS ' +
   'records at the registrar, or validating resolvers cannot resolve those zones.'
 
+export const oldServerWarning =
+  'keep the old server switched off. If it returns, it accepts changes and makes backups until it learns of this ' +
+  'restore, usually from the parent zone. Those changes never reach this server.'
+
 export const dailyDataLines = (date: string): string[] => [
   `Databases, stored values, buckets, volumes and previews are as of ${timeOf(date)}.`,
   'Data that was written later is lost, and a database that was created later is empty.',

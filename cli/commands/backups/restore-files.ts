@@ -18,6 +18,7 @@ import { isStream, readArchive } from '../../../services/backups/io/archive.ts'
 import { readSchedule, writeSchedule } from '../../../services/backups/io/schedule.ts'
 import { readOriginal, writeRestoreMark } from '../../../services/chain/restore-mark.ts'
 import { ownerFile } from '../../../services/io/hosting-places.ts'
+import { readEpochState } from '../../../services/partners/epochs/epoch-file.ts'
 import { type GivenAddresses, givenAddresses } from '../../../services/recovery/io/fit-settings.ts'
 import { Stage } from '../../../services/recovery/io/stage.ts'
 import {
@@ -162,8 +163,9 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
   })
   // After this point, a fault would come back with each repetition.
   settingsFrom([{ source: paths.config, values: parseJsonText(text, keepLastKey) }])
-  await archive.confirm?.(restored)
   const unpacked = join(stage, 'data')
+  const doubts = [...(restored.doubts ?? []), ...(await doubtsOfSource(unpacked))]
+  await archive.confirm?.({ ...restored, doubts })
   if (options.originalIsGone || (await confirmReplacement(unpacked)))
     await writeRestoreMark(unpacked, undefined)
   const ofMachine = {
@@ -172,7 +174,16 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
     scheduleCommand: await suspendSchedule(unpacked, paths),
     missingEngine,
   }
-  return { text, last, restored: { ...paths, ...restored, ...ofMachine } }
+  return { text, last, restored: { ...paths, ...restored, doubts, ...ofMachine } }
+}
+
+/** The timer of a replaced server keeps running, so its archive may be the newest one. */
+async function doubtsOfSource(data: string): Promise<string[]> {
+  const address = (await readEpochState(data)).successor?.address
+  if (address === undefined) return []
+  return [
+    `this backup is of a replaced server, and lacks all changes made at ${address}. Prefer one from there.`,
+  ]
 }
 
 async function confirmReplacement(data: string): Promise<boolean> {

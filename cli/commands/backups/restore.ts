@@ -44,6 +44,7 @@ import { downloadBackup } from './download-backup.ts'
 import { claimRole, requireOriginalGone, requireSuccessorGone } from './find-original.ts'
 import {
   olderStateWarning,
+  oldServerWarning,
   printRestore,
   type Recovery,
   warnOfMissingVersions,
@@ -217,14 +218,16 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const scheduleCommand = schedule === undefined ? restored.scheduleCommand : undefined
   const isOnlyServer = network?.addresses?.builtIn !== undefined && restored.otherEdges.length === 0
+  const isConfirmed = (await readOriginal(data)) === undefined
   // With other servers, the new address may have to wait for a takeover. A test restore never registers it.
-  const hasAddress = isStarted && isOnlyServer && (await readOriginal(data)) === undefined
+  const hasAddress = isStarted && isOnlyServer && isConfirmed
   const recovery = hasAddress ? await findRecovery(restored) : undefined
   const report = { ...restored, scheduleCommand, schedule, isStarted, recovery }
   if (options.json) printJson(report)
   else await printRestore(report)
   const hasWarned = options.partner !== undefined || partnerMayHaveMore(restored)
   if (isOnlyServer && !hasWarned) printWarning(olderStateWarning(restored.createdAt))
+  if (isOnlyServer && isConfirmed) printWarning(oldServerWarning)
   warnOfMissingVersions(restored)
   await warnOfTestRestore(restored)
 }

@@ -144,7 +144,9 @@ export async function readArchive(
     if (isFault(cause) && cause.code !== 'state/broken') throw cause
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'EISDIR')
-      throw new Fault('input/invalid', `${file} is a folder`, { hint: 'Specify the newest archive in it.' })
+      throw new Fault('input/invalid', `${file} is a folder`, {
+        hint: 'Specify its newest archive without "copy" in the name.',
+      })
     const why =
       code === 'STREAM_DESTROYED' ? 'it breaks off within a file' : printableText(message.slice(0, 300))
     throw new Fault('state/broken', `${file} is not a complete backup of an edge: ${why}`, {

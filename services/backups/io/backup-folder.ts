@@ -29,6 +29,20 @@ export interface AddedBackup extends Backup {
 export const incompleteEnd = '.incomplete.tar.gz'
 const isIncomplete = (file: string): boolean => file.replace(/\.age$/, '').endsWith(incompleteEnd)
 
+/** `earlier` has the oldest archive first. Fault config/unreadable. */
+export async function listBackups(folder: string, peer: string, isCopy: boolean) {
+  const prefix = `inxt-${peer.slice(-8)}-${isCopy ? 'copy-' : ''}`
+  const names = await readdir(folder).catch(cause => {
+    throw unreadable(folder, cause, 'Specify an existing folder, or mount its disk.')
+  })
+  const isOwn = (name: string): boolean =>
+    name.startsWith(prefix) &&
+    /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz(\.age)?$/.test(name.slice(prefix.length))
+  const note = join(folder, `.${prefix}order`)
+  const own = names.filter(isOwn).map(name => join(folder, name))
+  return { prefix, note, earlier: await sortBackups(own, note) }
+}
+
 /**
  * An incomplete backup replaces only other incomplete ones. On a full disk, the oldest backups make room one by one,
  * but never the newest one that passes its check.
@@ -39,16 +53,7 @@ export async function addBackup(
 ): Promise<AddedBackup> {
   // A test restore or a replaced server may have the folder of the real one, and must not displace the archives there.
   const isCopy = isReplaced || (await readOriginal(source.data)) !== undefined
-  const prefix = `inxt-${peer.slice(-8)}-${isCopy ? 'copy-' : ''}`
-  const names = await readdir(folder).catch(cause => {
-    throw unreadable(folder, cause, 'Specify an existing folder, or mount its disk.')
-  })
-  const isOwn = (name: string): boolean =>
-    name.startsWith(prefix) &&
-    /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz(\.age)?$/.test(name.slice(prefix.length))
-  const note = join(folder, `.${prefix}order`)
-  const own = names.filter(isOwn).map(name => join(folder, name))
-  const earlier = await sortBackups(own, note)
+  const { prefix, note, earlier } = await listBackups(folder, peer, isCopy)
   const end = source.keys === undefined ? '' : '.age'
   const deleted: string[] = []
   const remove = async (file: string): Promise<void> => {

@@ -48,7 +48,9 @@ export function replacedBy({ address }: Epoch, folder: string): Fault {
   return new Fault('state/replaced', `this server was replaced by a restore at ${address}`, {
     meaning: `Only one of them can act for the team, so this edge does not run. Its data stays in ${folder}.`,
     hint:
-      `Leave it off. To return to this server and lose the changes made at ${address}, stop the edge there, ` +
+      'Leave it off. To rescue what it accepted after the backup, run `sudo inxt edge backup` with a new file, ' +
+      'and then `inxt edge contents` and `inxt edge extract`. ' +
+      `To return to this server and lose the changes made at ${address}, stop the edge there, ` +
       `run \`sudo inxt edge restore --original-is-gone --data ${folder}\` here, and start this edge.`,
   })
 }

@@ -1,0 +1,75 @@
+// A server was restored at another address, and the original comes back with the same backup destination.
+
+import assert from 'node:assert/strict'
+import { generateKeyPairSync, sign } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { writeWhole } from '../../../base/io/file.ts'
+import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
+import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import { writeRestoreMark } from '../../../services/chain/restore-mark.ts'
+import { readSuccessor, writeEpochState } from '../../../services/partners/epochs/epoch-file.ts'
+import { signEpoch } from '../../../services/partners/epochs/epochs.ts'
+import { backUp, backUpIntoCommand } from './backup.ts'
+import { restoreBackup } from './testing-restore.ts'
+
+async function makeServers(t: TestContext) {
+  const folder = await temporaryFolder('inxt-rivals-')
+  t.after(() => folder[Symbol.asyncDispose]())
+  const at = (path: string): string => join(folder.path, path)
+  const { privateKey } = generateKeyPairSync('ed25519')
+  const makeServer = async (name: string, address: string) => {
+    const [data, config] = [at(name), at(`${name}.json`)]
+    await writeWhole(join(data, 'identity.pem'), privateKey.export({ type: 'pkcs8', format: 'pem' }))
+    await writeWhole(
+      config,
+      JSON.stringify({ 'edge.address': address, 'chain.addresses': join(data, 'a.json') }),
+    )
+    return { data, config, preset: 'internet', set: [], content: true }
+  }
+  const [old, restored] = [await makeServer('old', '127.0.0.8'), await makeServer('new', '127.0.0.9')]
+  const unsigned = { peerKey: peerKeyOf(privateKey), address: '127.0.0.9', number: 5 }
+  const epoch = signEpoch(unsigned, bytes => sign(null, bytes, privateKey))
+  await writeEpochState(restored.data, { own: epoch })
+  await mkdir(at('all'))
+  return { at, old, restored, epoch }
+}
+
+test('the original learns of the restore from a shared folder, and deletes no archive there', async t => {
+  const { at, old, restored, epoch } = await makeServers(t)
+  const addBackup = (server: typeof old) => backUp(at('all'), { ...server, keep: 1 })
+  const first = await addBackup(old)
+  const second = await addBackup(restored)
+  assert.deepEqual(second.deleted, [first.file])
+  const { file, deleted } = await addBackup(old)
+  assert.deepEqual(deleted, [])
+  assert.match(file, /-copy-/)
+  assert.deepEqual(await readSuccessor(old.data), epoch)
+  assert.deepEqual((await addBackup(restored)).deleted, [second.file])
+})
+
+test('the original does not overwrite the archive of its successor, but can write a new one', async t => {
+  const { at, old, restored } = await makeServers(t)
+  for (const server of [old, old, restored, restored]) await backUp(at('one.tar.gz'), server)
+  const archive = await readFile(at('one.tar.gz'))
+  await assert.rejects(backUp(at('one.tar.gz'), old), { code: 'state/replaced' })
+  assert.deepEqual(await readFile(at('one.tar.gz')), archive)
+  const { file } = await backUp(at('rescued.tar.gz'), old)
+  const { doubts } = await restoreBackup(file, { data: at('third') })
+  assert.match(`${doubts}`, /replaced server, and lacks all changes made at 127\.0\.0\.9/)
+})
+
+test('neither a replaced server nor a test restore runs the command of --pipe', async t => {
+  const { at, old, restored, epoch } = await makeServers(t)
+  const pipe = `cat >${at('piped')}`
+  await writeEpochState(old.data, { successor: epoch })
+  await assert.rejects(backUpIntoCommand(pipe, old), { code: 'state/replaced' })
+  await writeRestoreMark(restored.data, { address: '127.0.0.8', httpPort: 80, wasRunning: false })
+  await assert.rejects(backUpIntoCommand(pipe, restored), /a test restore must not replace/)
+  assert.equal(existsSync(at('piped')), false)
+  await writeRestoreMark(restored.data, undefined)
+  await backUpIntoCommand(pipe, restored)
+  assert.equal(existsSync(at('piped')), true)
+})
