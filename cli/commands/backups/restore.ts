@@ -227,7 +227,7 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
   else await printRestore(report)
   const hasWarned = options.partner !== undefined || partnerMayHaveMore(restored)
   if (isOnlyServer && !hasWarned) printWarning(olderStateWarning(restored.createdAt))
-  if (isOnlyServer && isConfirmed) printWarning(oldServerWarning)
+  if (isOnlyServer && isConfirmed && options.partner === undefined) printWarning(oldServerWarning)
   warnOfMissingVersions(restored)
   await warnOfTestRestore(restored)
 }
