@@ -17,7 +17,8 @@ import type { Block } from '../content/dag/block.ts'
 import { buildDirectory, buildFile } from '../content/dag/build-dag.ts'
 import { formatCid } from '../content/dag/cid.ts'
 import { openIdentity } from '../overlay/io/identity.ts'
-import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork } from '../test/bed/open-network.ts'
+import { nameKeys, proofsAt } from '../services/names/name-records.ts'
+import { type OpenNetwork, openNetworkMissing, prepareOpenNetwork, suffix } from '../test/bed/open-network.ts'
 import { until } from '../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../test/private-network.ts'
 import { searchPath } from '../test/tools.ts'
@@ -28,6 +29,7 @@ const pageBytes = 40_000
 /** Default of `content.replicas`. */
 const replicas = 3
 const settleMs = 30_000
+const labelOf = (site: number): string => `site-${site}`
 /** Matches of nftables, of which the first counts. `END` stands for the source or the destination. */
 const kindsAt = (hub: string): Record<string, string> => ({
   endpoint: `ip ENDaddr ${hub}`,
@@ -66,7 +68,7 @@ async function addSites({ operators, chain }: OpenNetwork, count: number): Promi
       JSON.stringify({ version: 1, roots: own.map(({ root }) => root) }),
     )
   }
-  await chain.addNames(sites.map(({ root }, i) => ({ label: `site-${i}`, root })))
+  await chain.addNames(sites.map(({ root }, i) => ({ label: labelOf(i), root })))
 }
 
 /** Waits until the edges have published the records of all names and copies. */
@@ -81,6 +83,24 @@ async function awaitRecords({ operators }: OpenNetwork, sites: number): Promise<
     const isSettled = count <= 1.002 * before
     before = count
     return isSettled || undefined
+  })
+}
+
+/**
+ * Waits until every name has a record with a final block. On anvil, each new block makes another one final, which
+ * replicas learn only after some seconds. They refuse most first proofs, so edges publish one of the latest block, and
+ * send it again 4 to 12 minutes later.
+ */
+async function awaitFinalNames({ operators }: OpenNetwork, sites: number): Promise<void> {
+  let site = 0
+  await until('every name has a final record', 1_800_000, async () => {
+    await delay(5000)
+    for (; site < sites; site++) {
+      const { address } = operators[site % operators.length]!.plan
+      const [finalKey] = nameKeys(suffix, labelOf(site))
+      if ((await proofsAt({ address, httpPort: 80 }, finalKey)).length === 0) return undefined
+    }
+    return true
   })
 }
 
@@ -123,8 +143,7 @@ async function measure(sites: number, edges: number, spanMs: number): Promise<vo
   await addSites(network, sites)
   await network.start(values.set)
   await awaitRecords(network, sites)
-  // Edges go on checking and replacing name records for some minutes after their start.
-  await delay(60_000 * Number(values.settle))
+  await Promise.all([awaitFinalNames(network, sites), delay(60_000 * Number(values.settle))])
   const counters = operators.map(({ plan }) => countBytes(network, plan.number))
   await delay(spanMs)
   const perEdge = counters.map(read => read())
