@@ -4,7 +4,7 @@ import { fstatSync } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { sizeText } from '../../../base/bytes.ts'
-import { asFault, Fault, withoutFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
@@ -188,7 +188,10 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   return recordingResult(options.data ?? (await sourceOf(options)).data, { folder: path }, () =>
     intoFolder(path, options, async source => {
       const { earlier } = await listBackups(path, source.peer, false)
-      const isReplaced = (await refuseReplaced(source, earlier.at(-1)).catch(asFault)) !== undefined
+      const isReplaced = await refuseReplaced(source, earlier.at(-1)).then(
+        () => false,
+        error => isFault(error, 'state/replaced') || Promise.reject(error),
+      )
       return addBackup({ folder: path, peer: source.peer, keep, isReplaced }, source)
     }),
   )

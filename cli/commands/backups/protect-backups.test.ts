@@ -50,6 +50,12 @@ test('the original learns of the restore from a shared folder, and deletes no ar
   assert.deepEqual((await addBackup(restored)).deleted, [second.file])
 })
 
+test('a server that cannot read its epoch fails, and does not take itself for replaced', async t => {
+  const { at, old } = await makeServers(t)
+  await mkdir(join(old.data, 'epoch.json'))
+  await assert.rejects(backUp(at('all'), old), { code: 'config/unreadable' })
+})
+
 test('the original does not overwrite the archive of its successor, but can write a new one', async t => {
   const { at, old, restored } = await makeServers(t)
   for (const server of [old, old, restored, restored]) await backUp(at('one.tar.gz'), server)
