@@ -6,6 +6,7 @@ import { secretNotes } from '../../edge/sites/check-proxy-settings.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { visitHost } from '../checks/visit-host.ts'
 import type { OnProgress } from '../operations/progress.ts'
+import { withWallet } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { planPublication } from '../publish/dry-run.ts'
 import { encryptedPath } from '../publish/internal-paths.ts'
@@ -67,15 +68,20 @@ export async function changeOrigin(request: OriginRequest): Promise<Publication>
 }
 
 /** Returns a test for the note that this warning replaces. That note is written without knowing the secrets. */
-async function warnOfSecrets(request: SiteRequest, rules: string): Promise<(text: string) => boolean> {
+export async function warnOfSecrets(request: SiteRequest, rules: string): Promise<(text: string) => boolean> {
   const file = parseProxyFile(rules).settings!
   const [general] = secretNotes(file)
   if (general === undefined) return () => false
-  const { listSecrets } = await import('../secrets/site-secrets.ts')
-  const secrets = (await listSecrets(request).catch(withoutFault)) ?? []
-  const stored = secrets.flatMap(({ key, isPreview }) => (isPreview ? [] : key))
+  const stored = await storedSecrets(request).catch(withoutFault)
   for (const note of secretNotes(file, stored)) request.onWarning?.(note)
   return text => text.endsWith(general)
+}
+
+async function storedSecrets(request: SiteRequest): Promise<string[]> {
+  // A warning alone is not worth another question from an external wallet.
+  if (request.openWallet && !(await withWallet(request, async (_, wallet) => wallet.signsUnasked))) return []
+  const { listSecrets } = await import('../secrets/site-secrets.ts')
+  return (await listSecrets(request)).flatMap(({ key, isPreview }) => (isPreview ? [] : key))
 }
 
 /**
