@@ -207,7 +207,7 @@ async function intoFolder(
   const source = await sourceOf(options)
   await requireMounted(source.data, folder)
   const backup = await write(source)
-  await recordDestination(source.data, folder, backup.lost.length === 0)
+  await recordDestination(source.data, folder, backup.lost.length === 0, { file: backup.file })
   return backup
 }
 

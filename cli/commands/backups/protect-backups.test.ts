@@ -9,6 +9,7 @@ import { type TestContext, test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
 import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
+import { isLastArchive } from '../../../services/backups/io/destinations.ts'
 import { writeRestoreMark } from '../../../services/chain/restore-mark.ts'
 import { readSuccessor, writeEpochState } from '../../../services/partners/epochs/epoch-file.ts'
 import { signEpoch } from '../../../services/partners/epochs/epochs.ts'
@@ -48,6 +49,16 @@ test('the original learns of the restore from a shared folder, and deletes no ar
   assert.match(file, /-copy-/)
   assert.deepEqual(await readSuccessor(old.data), epoch)
   assert.deepEqual((await addBackup(restored)).deleted, [second.file])
+})
+
+test('a server recognises its last archive without reading it, until another one takes its place', async t => {
+  const { at, old, restored } = await makeServers(t)
+  const { file } = await backUp(at('one.tar.gz'), old)
+  assert.equal(await isLastArchive(old.data, file), true)
+  assert.equal(await isLastArchive(restored.data, file), false)
+  assert.equal(await isLastArchive(restored.data, at('missing.tar.gz')), false)
+  await backUp(file, restored)
+  assert.equal(await isLastArchive(old.data, file), false)
 })
 
 test('a server that cannot read its epoch fails, and does not take itself for replaced', async t => {

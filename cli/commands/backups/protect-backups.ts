@@ -5,6 +5,7 @@ import { toHex } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { type ArchiveKeys, readArchive } from '../../../services/backups/io/archive.ts'
+import { isLastArchive } from '../../../services/backups/io/destinations.ts'
 import { openScratchFolder } from '../../../services/backups/io/scratch-folder.ts'
 import type { BackupSource } from '../../../services/backups/io/write-backup.ts'
 import { confirmationHint, readOriginal } from '../../../services/chain/restore-mark.ts'
@@ -26,7 +27,9 @@ export async function refuseReplaced(
   archive?: string,
 ): Promise<void> {
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
-  const epoch = archive && (await epochIn(archive, keys).catch(withoutFault))
+  // The epoch comes after all blocks, so reading it takes as long as checking the archive.
+  const mayBeForeign = archive !== undefined && !(await isLastArchive(data, archive))
+  const epoch = mayBeForeign && (await epochIn(archive, keys).catch(withoutFault))
   await requireNoSuccessor({ folder: data, address: settings['edge.address'], peerKey }, epoch ? [epoch] : [])
 }
 

@@ -84,12 +84,9 @@ export async function edgeRestore(file: string | undefined, options: CommandOpti
       : use => use({ file, keys: seeds?.map(recoveryKeyOf), confirm: one => confirmFile(one, options) })
   const restored = await restoreFiles(stage, options, source)
   if (partner !== undefined)
-    await recordDestination(
-      paths.data,
-      undefined,
-      restored.without.length === 0,
-      Date.parse(restored.createdAt),
-    )
+    await recordDestination(paths.data, undefined, restored.without.length === 0, {
+      offDiskAt: Date.parse(restored.createdAt),
+    })
   await startAndReport(restored, options)
   await stage.remove()
 }

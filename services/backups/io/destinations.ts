@@ -16,6 +16,8 @@ const schema = v.object({
   offDiskAt: v.optional(wholeNumber),
   /** Folders that got backups, each with the mount point that it was below; the newest last. */
   folders: v.array(v.tuple([v.string(), v.string()])),
+  /** Size and modification time of the last archive that went to a folder. */
+  lastArchive: v.optional(v.string()),
 })
 const foldersMax = 32
 
@@ -31,14 +33,26 @@ export async function recordDestination(
   data: string,
   folder: string | undefined,
   isComplete: boolean,
-  offDiskAt = Date.now(),
+  { offDiskAt = Date.now(), file }: { readonly offDiskAt?: number; readonly file?: string } = {},
 ): Promise<void> {
   const before = await readDestinations(data)
+  const lastArchive = file === undefined ? before.lastArchive : await stampOf(file)
   const folders = before.folders.filter(([one]) => one !== folder).slice(1 - foldersMax)
   if (folder !== undefined) folders.push([folder, await mountPointOf(folder)])
   const hasLeft = isComplete && (folder === undefined || (await isOffDisk(folder, data)))
-  const text = JSON.stringify({ ...before, folders, ...(hasLeft && { offDiskAt }) })
+  const text = JSON.stringify({ ...before, folders, lastArchive, ...(hasLeft && { offDiskAt }) })
   await writeWhole(fileIn(data), text, { forOtherUser: true }).catch(withoutFault)
+}
+
+/** Returns whether the file is still the archive that this server wrote last. */
+export async function isLastArchive(data: string, file: string): Promise<boolean> {
+  const { lastArchive } = await readDestinations(data)
+  return lastArchive !== undefined && lastArchive === (await stampOf(file))
+}
+
+async function stampOf(file: string): Promise<string | undefined> {
+  const stats = await stat(file).catch(() => undefined)
+  return stats && `${stats.size} ${stats.mtimeMs}`
 }
 
 /** Throws Fault state/unwritten if earlier backups in `folder` went to a disk that is not mounted now. */
