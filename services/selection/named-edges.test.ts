@@ -168,6 +168,11 @@ test('a silent or waiting edge leaves the answers, unless most edges or the only
     [{ silent: 'bc' }, 'abc', 'abc'],
     [{ waiting: 'a', stale: 'b' }, 'ab', 'a'],
     [{ waiting: 'a', broken: 'bc' }, 'abc', 'ab'],
+    [{ waiting: 'a', broken: 'c' }, 'abc', 'ab'],
+    [{ returning: 'a', broken: 'cd' }, 'abcd', 'ab'],
+    [{ silent: 'a', broken: 'c' }, 'abc', 'b'],
+    [{ waiting: 'a', lying: 'c' }, 'abc', 'b'],
+    [{ waiting: 'b', policy: 'allow US' }, 'abc', 'c'],
     [{ silent: 'a', policy: 'allow DE' }, 'abc', 'a'],
     [{ waiting: 'a' }, 'abc', 'abc', true],
   ]

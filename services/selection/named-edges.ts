@@ -47,6 +47,8 @@ interface Lists {
   readonly working: Edges
   /** `working` itself, unless it needs a spare. */
   readonly answered: Edges
+  /** Whether verdicts have left so few edges that one which has failed recently is needed too. */
+  readonly needsAll: boolean
 }
 
 type Known = {
@@ -92,16 +94,17 @@ export class NamedEdges {
   /** Resolvers shuffle addresses, so an edge gets a smaller share only by being absent from some answers. */
   forAnswer(label: string, only: ReadonlySet<string> | undefined, hasIpv6: boolean): Edges {
     const working = this.of(label, only)
-    const mayNeedSpare = working.length === 1 && this.#options.members().length > 2
-    const answered = mayNeedSpare ? this.#listsOf(label, only).answered : working
+    const areFew = working.length <= 2 && this.#options.members().length > 2
+    const lists = areFew ? this.#listsOf(label, only) : undefined
+    const answered = lists?.answered ?? working
     const usable = hasIpv6 ? this.#workingOverIpv6(answered) : answered
-    const edges = mayNeedSpare ? usable : this.#withoutUnsteady(usable, hasIpv6)
+    const edges = lists?.needsAll ? usable : this.#withoutUnsteady(usable, hasIpv6)
     const { shares } = this.#options.standings()
     if (shares.size === 0) return edges
-    let lists = this.#thinned().get(edges)
-    if (lists === undefined) this.#thinned().set(edges, (lists = thinnedLists(edges, shares)))
+    let thinned = this.#thinned().get(edges)
+    if (thinned === undefined) this.#thinned().set(edges, (thinned = thinnedLists(edges, shares)))
     // An irrational step keeps the levels even for clients that see every second answer.
-    const list = lists[Math.floor(((this.#answers++ * Math.SQRT2) % 1) * levels)]!
+    const list = thinned[Math.floor(((this.#answers++ * Math.SQRT2) % 1) * levels)]!
     const lacksTwo = hasIpv6 && list.findIndex(isOverIpv6) === list.findLastIndex(isOverIpv6)
     return lacksTwo ? edges : list
   }
@@ -135,26 +138,30 @@ export class NamedEdges {
         return policy === undefined ? signed : this.#options.admission()(policy, signed)
       }
       const working = this.#find(label, admit)
-      const answered = working.length === 1 ? this.#withSpare(label, working, admit) : working
-      known.byAddresses.set(only ?? anyAddress, (lists = { working, answered }))
+      const spares = working.length <= 2 ? this.#spares(label, working, admit) : []
+      // One edge alone may always leave, as in Envoy.
+      const answered = working.length === 1 && spares.length > 1 ? [...working, spares[0]!] : working
+      const needsAll = working.length === 1 || (spares.length > 0 && !working.some(edge => edge.isSilent))
+      known.byAddresses.set(only ?? anyAddress, (lists = { working, answered, needsAll }))
     }
     return lists
   }
 
-  /** Adds the least harmful of the edges that were left out. One alone may always leave, as in Envoy. */
-  #withSpare(label: string, working: Edges, admit: Admit): Edges {
+  /** Returns the edges that were left out and may still be named, the least harmful first. */
+  #spares(label: string, working: Edges, admit: Admit): Edges {
     const { members, withdrawals, standings } = this.#options
     const { failingFor, withErrors, excluded } = standings()
     const mayBeNamed = ({ peer }: LiveEdge): boolean => {
       const { hasWrongClock, hasOldChain } = withdrawals.of(peer) ?? {}
       return !(excluded.has(peer) || hasWrongClock || hasOldChain || withdrawals.hasLeft(peer, label))
     }
-    const leftOut = admit(members().filter(mayBeNamed)).filter(({ peer }) => peer !== working[0]!.peer)
-    if (leftOut.length < 2) return working
+    const leftOut = admit(members().filter(mayBeNamed)).filter(({ peer }) =>
+      working.every(one => one.peer !== peer),
+    )
     // After a closed port, a browser tries the next address. After an error, it does not.
     const harmOf = ({ peer }: LiveEdge): number =>
       withErrors.has(peer) ? 2 : failingFor.get(label)?.has(peer) ? 1 : 0
-    return [...working, leftOut.sort((a, b) => harmOf(a) - harmOf(b))[0]!]
+    return leftOut.sort((a, b) => harmOf(a) - harmOf(b))
   }
 
   /** Never removes the last IPv6 address: with two edges, the one with a broken route also reports the other. */

@@ -38,6 +38,7 @@ export async function describeFailure(
 /** Edges with these reasons must not be named, even if only one other is left. */
 const barringReasons = [
   'not alive',
+  'suspected',
   'excluded for its reputation',
   'cannot serve all of the site',
   'behind the chain',
