@@ -166,7 +166,8 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   // A reference would put an offline version online under its CID.
   const offlineRoots = (label: string): string[] => {
     const list = notes.get(label, listSubject)
-    return list ? pastLists.lastRoots(label, list).filter(root => !network.named.has(root)) : []
+    const earlier = list ? pastLists.lastRoots(label, list) : []
+    return [...earlier, ...kept.suspendedRoots(label)].filter(root => !network.named.has(root))
   }
   parts.content.referenceHolders.add({
     isLoaded: () => true,

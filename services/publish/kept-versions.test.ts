@@ -91,6 +91,24 @@ test('of the code of a revoked key, only the live version runs, and earlier ones
   assert.deepEqual([...kept.roots()], [earlier])
 })
 
+test('the files of a preview stay while its signer could bring it back by regaining the right', async () => {
+  let now = 2000
+  const { kept, find, name, revoke } = await start(() => now)
+  kept.add('shop', noteOf(builder, true, draft))
+  assert.deepEqual(kept.suspendedRoots('shop'), [])
+  revoke()
+  assert.deepEqual([await find(draft), [...kept.roots()]], [undefined, []])
+  assert.deepEqual(kept.suspendedRoots('shop'), [draft])
+  name.previewers.push(accountOf(builder))
+  assert.equal((await find(draft))?.root, draft)
+  name.previewers.pop()
+  now = 61_000
+  assert.deepEqual(kept.suspendedRoots('shop'), [])
+  now = 2000
+  kept.add('shop', noteOf(owner, false, live))
+  assert.deepEqual(kept.suspendedRoots('shop'), [])
+})
+
 test("the owner's versions outlast a key that listed them, and cost one reading of the chain", async () => {
   const { kept, chain, find, revoke } = await start()
   chain.senders.set(earlier, [accountOf(owner)])

@@ -142,6 +142,17 @@ export class KeptVersions {
     }
   }
 
+  /** Returns the roots of the previews that are back online if their signers regain the right. */
+  suspendedRoots(label: string): string[] {
+    const { notes, nameOf, mayPreview, now } = this.#options
+    const isSuspended = ({ owner, by, note }: StoredNote): boolean =>
+      note.isPreview &&
+      owner === nameOf(label)?.owner &&
+      this.expiryOf(note)! > now() &&
+      !mayPreview(by, label)
+    return notes.of(label).flatMap(one => (isSuspended(one) ? one.note.versions[0]!.root : []))
+  }
+
   /** Returns the roots of the last list of each name, also of an expired one. A renewal brings them back. */
   listedRoots(): string[] {
     const lists = this.labels().flatMap(label => this.#options.notes.get(label, listSubject) ?? [])
