@@ -7,6 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -23,6 +24,7 @@ import type { StatementPart } from '../../services/io/open-statements.ts'
 import { decodeRoot, type Network } from '../../services/live-network.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { copyRoutes } from '../../services/publish/copy-routes.ts'
+import type { Previews } from '../../services/publish/io/previews.ts'
 import { KeptVersions } from '../../services/publish/kept-versions.ts'
 import { historyFile, LiveHistory } from '../../services/publish/live-history.ts'
 import {
@@ -135,7 +137,11 @@ function rulesOf({ settings }: EdgeContext, { network, content, chain }: Parts):
   }
 }
 
-export async function openKeptVersions(context: EdgeContext, parts: Parts): Promise<VersionsPart> {
+export async function openKeptVersions(
+  context: EdgeContext,
+  parts: Parts,
+  previewsByCid: Pick<Previews, 'suspendedRoots'> | undefined,
+): Promise<VersionsPart> {
   const { network, statements, access } = parts
   const { denied, pinnedSites, replication } = parts.content
   const hasHosts = context.settings['gateway.subdomains'] === 'on'
@@ -166,12 +172,18 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   // A reference would put an offline version online under its CID.
   const offlineRoots = (label: string): string[] => {
     const list = notes.get(label, listSubject)
-    const earlier = list ? pastLists.lastRoots(label, list) : []
-    return [...earlier, ...kept.suspendedRoots(label)].filter(root => !network.named.has(root))
+    return list ? pastLists.lastRoots(label, list) : []
   }
+  // No edge would repair an incomplete preview, and no block is deleted while a pinned root is incomplete.
+  const suspendedRoots = (): string[] =>
+    [
+      ...kept.labels().flatMap(label => kept.suspendedRoots(label)),
+      ...(previewsByCid?.suspendedRoots() ?? []),
+    ].filter(root => pinnedSites.isComplete(parseCid(root)))
   parts.content.referenceHolders.add({
     isLoaded: () => true,
-    dormantRoots: () => kept.labels().flatMap(offlineRoots),
+    dormantRoots: () =>
+      [...kept.labels().flatMap(offlineRoots), ...suspendedRoots()].filter(root => !network.named.has(root)),
   })
   parts.content.spareWhileThereIsRoom(() => kept.listedRoots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })

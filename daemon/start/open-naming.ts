@@ -67,7 +67,7 @@ export async function openNaming(
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
   const previews = await openPreviews(context, network, () => events.emit('network'))
-  const otherVersions = await openKeptVersions(context, core)
+  const otherVersions = await openKeptVersions(context, core, previews)
   const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
   const challenges = new ChallengeTable(host.clock.now)
   const names = createNames(context, network, subdomains, {

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { writeWhole } from '../../base/io/file.ts'
-import { openKey, publish as publishSite } from '../../client/inxt.ts'
+import { openKey, publishPreview, publish as publishSite } from '../../client/inxt.ts'
 import { findEdges } from '../../client/io/find-network.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { cidOf, formatCid, rawCodec } from '../../content/dag/cid.ts'
@@ -22,7 +22,7 @@ const pageOf = (name: string): string => `the page of ${name}\n`.repeat(100)
 const blockOf = (name: string): string => formatCid(cidOf(rawCodec, utf8(pageOf(name))))
 /** Five times this size exceeds three sites of the largest size. */
 const film = randomBytes(900_000)
-const spared = ['offline', 'republished', 'unguarded', 'kept', 'live', 'preview']
+const spared = ['offline', 'republished', 'unguarded', 'kept', 'live', 'preview', 'suspended']
 
 async function startEdges(count: number, stack: AsyncDisposableStack, place?: Place) {
   const settings = [
@@ -62,6 +62,11 @@ async function dropVersion(count: number, stack: AsyncDisposableStack) {
   await publish('plain', 'diary')
   await inxt('unpublish diary --yes')
   await publish('secret', 'diary', ' --encrypt')
+  // The author of this preview loses the right.
+  const { token } = await network.json<{ token: string }>('ada', 'key new ci --site wiki --yes')
+  await writeWhole(join(network.folder, 'suspended', 'index.html'), pageOf('suspended'))
+  await publishPreview(join(network.folder, 'suspended'), 'wiki', await openKey(token))
+  await inxt('key revoke ci --yes')
   await publish('dropped', 'shop')
   await publish('kept', 'shop', ' --drop-earlier')
   await publish('live', 'shop')

@@ -40,4 +40,6 @@ test('a preview ends with the rights of its publisher', () => {
   )
   for (const by of ['ada', 'ben']) previews.add('one', `of ${by}`, undefined, by)
   assert.deepEqual([...previews.roots()], ['of ada'])
+  previews.add('other', 'expired', 0, 'ben')
+  assert.deepEqual(previews.suspendedRoots(), ['of ben'])
 })

@@ -29,6 +29,8 @@ export interface PreviewList {
   add(name: string, root: string, expiresAt?: number, by?: string): Preview
   /** Returns the roots of all previews that are still valid. */
   roots(): Iterable<string>
+  /** Returns the roots of the previews that are valid again if their publishers regain the right. */
+  suspendedRoots(): string[]
   /** Includes expired previews, because the clock may be ahead. */
   all(): Iterable<Preview>
   of(name: string, date?: number): readonly Preview[]
@@ -61,6 +63,10 @@ export function createPreviews(
     *roots() {
       for (const previews of names.values()) for (const { root } of current(previews)) yield root
     },
+    suspendedRoots: () =>
+      [...names.values()]
+        .flat()
+        .flatMap(one => (one.expiresAt > now() && current([one]).length === 0 ? one.root : [])),
     *all() {
       for (const previews of names.values()) yield* previews
     },
@@ -87,6 +93,7 @@ export interface Previews {
   readonly add: (name: string, root: string, by: string) => Promise<Preview>
   readonly has: (root: string) => boolean
   readonly of: PreviewList['of']
+  readonly suspendedRoots: PreviewList['suspendedRoots']
 }
 
 /** Opens the previews, which survive a restart. Returns undefined if they or the hosts of CIDs are switched off. */
@@ -105,6 +112,7 @@ export async function openPreviews(
   stack.defer(() => state.close())
   return {
     of: list.of,
+    suspendedRoots: list.suspendedRoots,
     has: root => [...list.roots()].includes(root),
     async add(name, root, by) {
       const preview = list.add(name, root, undefined, by)
