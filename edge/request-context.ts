@@ -45,6 +45,8 @@ export interface RequestContext {
   readonly variant?: Uint8Array | undefined
   /** Set by `proxyCache` if other visitors are likely to get the same response. */
   readonly isShared?: boolean | undefined
+  /** Set by `proxyCache` if a copy from before this time may be outdated. */
+  readonly changedAt?: number | undefined
 }
 
 /** The result has every property. V8 copies it quickly, while each added property would enlarge the copy again. */
@@ -64,6 +66,7 @@ export function contextOf(request: IngressRequest, target: Target, authority: Au
     representation: undefined,
     variant: undefined,
     isShared: undefined,
+    changedAt: undefined,
   }
 }
 

@@ -11,6 +11,8 @@ import { memoryBytesOf, openOriginState, sliceBytesOf } from './origins.ts'
 
 const sweepMs = 10_000
 const stopMs = 1000
+/** Raise it when the cache becomes stricter, so that what it saved before is dropped. */
+const sharingRules = 'sharing-2'
 
 /** Reads two small files, and loads the responses in the background. Fault state/unwritten. */
 export async function openSavedCache(
@@ -22,7 +24,7 @@ export async function openSavedCache(
   const memoryBytes = memoryBytesOf(settings)
   const diskBytes = settings['cache.diskBytesMax']
   // After a change of these, a saved response would be wrong, or may have missed a purge.
-  const terms = [sliceBytesOf(settings), settings['cache.setCookie'], settings['origin.proxy']]
+  const terms = [sharingRules, sliceBytesOf(settings), settings['cache.setCookie'], settings['origin.proxy']]
   if (settings['cache.heuristicPercent'] > 0) terms.push('heuristic')
   const folder = await CacheFolder.open(context.folder, terms.join(' '), log)
   // A record takes whole blocks of the disk, which are twice the size of a page.

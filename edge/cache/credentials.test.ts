@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
-import type { Field } from '../semantics/message.ts'
+import { type Field, fieldValue } from '../semantics/message.ts'
 import { createTestCache, readResponse, respond } from './testing-cache.ts'
 
 const lifetime: Field = ['Cache-Control', 'max-age=60']
@@ -24,7 +24,8 @@ const [always, never] = [Array(3).fill(true), Array(3).fill(false)]
 
 test('a response to a known user is shared only with public or s-maxage', async () => {
   const names =
-    'Cookie Authorization X-API-Key Api-Key apikey Private-Token Remote-User X-Customer X_Access_Code'
+    'Cookie Authorization X-API-Key Api-Key apikey Private-Token Remote-User X-Customer X_Access_Code ' +
+    'Client-Id Tenant-Id Remote-Email Sid Ticket X-Trace-User'
   for (const name of names.split(' ')) {
     for (const control of ['max-age=60', 'max-age=60, must-revalidate'])
       assert.deepEqual(await sharing(name, [['Cache-Control', control]]), never, name)
@@ -49,32 +50,32 @@ test('an application’s own field names no user if the response varies by it', 
   assert.equal(forwarded.length, 2)
 })
 
-test('an asset is shared if its extension and its type say so', async () => {
-  const rows: [path: string, type: string, wanted: boolean[]][] = [
-    ['/wp-includes/style.min.css?ver=6.7', 'text/css; charset=utf-8', always],
-    ['/a.js', 'application/javascript', always],
-    ['/a.mjs', 'text/javascript', always],
-    ['/a.woff2', 'font/woff2', always],
-    ['/a.woff', 'application/font-woff', always],
-    ['/IMG_1.JPG', 'image/jpeg', always],
-    ['/a.svg', 'image/svg+xml', always],
-    ['/a.mp4', 'video/mp4', always],
-    ['/account/a.css', 'text/html', never],
-    ['/api/me.js', 'application/json', never],
-    ['/avatar', 'image/png', never],
-    ['/avatar.php?as=a.png', 'image/png', never],
-    ['/a.png/me', 'image/png', never],
-    ['/invoice.pdf', 'application/pdf', never],
-  ]
-  for (const [path, type, wanted] of rows)
-    assert.deepEqual(await sharing('Cookie', [lifetime, ['Content-Type', type]], path), wanted, path)
-  const picture: Field = ['Content-Type', 'image/png']
-  assert.deepEqual(await sharing('Authorization', [lifetime, picture], '/a.png'), [false, false, true])
-  assert.deepEqual(
-    await sharing('Cookie', [['Cache-Control', 'private, max-age=60'], picture], '/a.png'),
-    never,
-  )
-  assert.deepEqual(await sharing('Cookie', [['ETag', '"1"'], picture], '/a.png'), never)
+test('an extension or a type shares nothing between a user and anybody else', async () => {
+  for (const [path, type] of Object.entries({
+    '/a.css': 'text/css',
+    '/a.jpg': 'image/jpeg',
+    '/a.mp4': 'video/mp4',
+  })) {
+    const { get } = createTestCache(({ fields }) =>
+      respond(fieldValue(fields, 'cookie') ?? 'stranger', lifetime, ['Content-Type', type]),
+    )
+    for (const user of ['sid=a', 'sid=b', undefined, 'sid=a', 'sid=b', undefined]) {
+      assert.equal((await get(path, ...(user ? [['Cookie', user] as const] : []))).text, user ?? 'stranger')
+      await nextTurn()
+    }
+  }
+})
+
+test('cookies of analytics name no user, split no variant, and reach the origin', async () => {
+  const { get, forwarded } = createTestCache(() => respond('page', lifetime, ['Vary', 'Cookie']))
+  const isHit = async (cookie: string) => /; hit/.test((await get('/', ['Cookie', cookie])).how!)
+  await get('/', ['Cookie', '_ga=GA1.1.1']).then(nextTurn)
+  assert.equal(fieldValue(forwarded[0]!.fields, 'cookie'), '_ga=GA1.1.1')
+  for (const cookie of ['_ga=GA1.1.2; _ga_X1=GS2.1$o1', '_pk_id.1.ab12=3;_fbp=fb.1;', 'sbjs_first=a%7Cb'])
+    assert.equal(await isHit(cookie), true, cookie)
+  assert.match((await get('/')).how!, /; hit/)
+  for (const cookie of ['_ga=1; sid=a', '_ga=1, sid=a', '_ga=1 sid=a', '_game=1', 'a_ga=1', '_ga'])
+    assert.equal(await isHit(cookie), false, cookie)
 })
 
 test('a user’s revalidation or HEAD adds nothing personal to a public copy', async () => {
@@ -109,7 +110,9 @@ test('a cache rule shares a response among the visitors for whose cookies it acc
     ['/lasting', { cookie: 'sid=alice' }, false],
     ['/lasting', { cookie: 'sid=bob', 'inxt-variant': 'anonymous' }, false],
     ['/lasting', { 'x-client': 'ios' }, false],
-    ['/lasting', { 'x-client': 'android' }, true],
+    ['/lasting', { 'x-client': 'android' }, false],
+    ['/lasting', { cookie: '_ga=1' }, false],
+    ['/lasting', { cookie: '_ga=2' }, true],
   ]
   for (const [path, headers, isHit] of rows) {
     const response = await send(path, { headers })

@@ -1,11 +1,19 @@
-// Recognises the requests of known users, and the responses that such users may share (RFC 9111 §3.5).
+// Tells the requests of strangers from those of known users, whose responses may be personal (RFC 9111 §3.5).
 //
-// The RFC names only Authorization. But a web server's blanket `max-age` also covers pages behind a cookie or an API
-// key, so these count alike. Varnish passes requests with cookies too, and Cloudflare caches only assets by default.
+// The RFC names only Authorization. But an origin may know its users by any cookie or field, and a web server's blanket
+// `max-age` covers their pages too. So everything is a credential, except what is listed here.
 
+import { standInAddress } from '../../base/pages/own-requests.ts'
 import { isReplaced, spelling } from '../proxy/origin-messages.ts'
 import { memoized } from '../semantics/memoized.ts'
-import { type Field, fieldLines, fieldValue, type IngressRequest } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldLines,
+  fieldValue,
+  type IngressRequest,
+  isNamed,
+  withChanges,
+} from '../semantics/message.ts'
 import { parseDirectives } from './parse-cache-control.ts'
 import type { Freshness } from './response-age.ts'
 
@@ -14,19 +22,46 @@ export const variantField = 'inxt-variant'
 /** Begins the value of that field if the rule accounts for everything by which the request could name a user. */
 export const anonymousMark = 'anonymous'
 
-const secretNames = /auth(?!ority)|token|key|session|secret|password|jwt|credential|signature|user(?!-agent)/
-/** Fields that browsers, load balancers and tracing add to everybody's requests. */
-const impersonalNames =
-  /^(x-(requested-with|request-(id|start)|correlation-id|purpose|moz)$|x-(b3|datadog|inxt)-|x-.*trace)/
+const impersonalFields = [
+  // HTTP itself
+  'accept(-(charset|encoding|language))?|cache-control|pragma|(proxy-)?connection|keep-alive|te|upgrade',
+  'range|if-(match|none-match|modified-since|unmodified-since|range)|content-(length|type)|priority',
+  'user-agent|from|referer|origin|via|cdn-loop|alt-used|early-data|available-dictionary|dictionary-id',
+  // Browsers and media players
+  'sec-(fetch-.+|ch-.+|gpc|purpose|speculation-tags)|dnt|upgrade-insecure-requests|(x-)?purpose|x-moz',
+  'save-data|device-memory|downlink|ect|rtt|dpr|(viewport-)?width|service-worker(-navigation-preload)?',
+  'x-requested-with|x-playback-session-id|icy-metadata',
+  // Tracing, which includes the numbering of requests by the public test suite for caches
+  'traceparent|tracestate|baggage|sentry-trace|x-(b3|datadog)-.+|x-amzn-trace-id|x-cloud-trace-context',
+  'x-request-(id|start)|x-correlation-id|test-(id|name)|req-num|(x-)?inxt-.+',
+]
+const impersonalName = new RegExp(`^(${impersonalFields.join('|')})$`)
+const secretName = /auth|token|key|session|secret|password|jwt|credential|signature/
 
-/** `custom`: any other field of an application's own, which the origin may well take for a user's name or key. */
+/** Only `custom` fields may become part of a cache key by Vary, because keys are saved on the disk. */
 export const fieldKindOf = memoized((name): 'cookie' | 'secret' | 'custom' | 'plain' => {
   const spelt = spelling(name)
   if (spelt === 'cookie') return 'cookie'
-  if (isReplaced(name)) return 'plain'
-  if (secretNames.test(spelt) && spelt !== 'sec-fetch-user') return 'secret'
-  return spelt.startsWith('x-') && !impersonalNames.test(spelt) ? 'custom' : 'plain'
+  if (isReplaced(name) || impersonalName.test(spelt)) return 'plain'
+  return secretName.test(spelt) ? 'secret' : 'custom'
 })
+
+/** Cookies of Google Analytics and Ads, Meta, Matomo, Hotjar, Clarity, Bing, HubSpot and Sourcebuster. */
+const analyticsNames =
+  '_ga(_\\w+)?|_gid|_gat(_[\\w-]+)?|_gcl_\\w+|__utm[abctvz]|_fb[cp]|_pk_(id|ses|ref)[.\\w]+|_hj\\w+|_cl[cs]k|' +
+  '_uet[sv]id|__hs(tc|sc|src)|sbjs_\\w+'
+/** Some servers also begin a further cookie at a space or a comma. */
+const analyticsCookie = new RegExp(`^(${analyticsNames})=[^\\s,]*$`)
+
+/** Takes "name=value". */
+export const isAnalyticsCookie = (cookie: string): boolean => analyticsCookie.test(cookie)
+
+/** Returns the cookies of a Cookie field, each as "name=value". */
+export const cookiesIn = (line: string): string[] =>
+  line
+    .split(';')
+    .map(cookie => cookie.trim())
+    .filter(cookie => cookie !== '')
 
 /** Whether the request may identify its user. `varied` are the fields that are part of the cache key. */
 export function hasCredentials(fields: readonly Field[], varied: readonly string[] = []): boolean {
@@ -34,9 +69,43 @@ export function hasCredentials(fields: readonly Field[], varied: readonly string
     const kind = fieldKindOf(name)
     if (kind === 'plain' || value === '' || (kind === 'custom' && varied.includes(name.toLowerCase())))
       continue
+    if (kind === 'cookie' && cookiesIn(value).every(isAnalyticsCookie)) continue
     return !fieldValue(fields, variantField)?.startsWith(anonymousMark)
   }
   return false
+}
+
+export interface Credential {
+  readonly kind: 'cookie' | 'header'
+  readonly name: string
+  readonly value: string
+}
+
+export function credentialsOf(fields: readonly Field[]): Credential[] {
+  const found: Credential[] = []
+  for (const [name, value] of fields) {
+    const kind = fieldKindOf(name)
+    if (kind === 'plain' || value === '') continue
+    if (kind !== 'cookie') found.push({ kind: 'header', name: name.toLowerCase(), value })
+    else
+      for (const cookie of cookiesIn(value))
+        if (!isAnalyticsCookie(cookie)) found.push({ kind, name: cookie.split('=', 1)[0]!, value: cookie })
+  }
+  return found
+}
+
+/** Returns the same request as a stranger would send it. The origin cannot blame the user for its refusal. */
+export function asStranger(request: IngressRequest): IngressRequest {
+  const { proxied } = request
+  const fields = request.fields.filter(
+    ([name]) => fieldKindOf(name) === 'plain' && !isNamed(name, variantField),
+  )
+  const { fields: ofRule = [], lifetimeS } = proxied?.forStrangers ?? {}
+  return withChanges(request, {
+    fields: [...fields, ...ofRule],
+    client: standInAddress,
+    ...(proxied && { proxied: { ...proxied, lifetimeS } }),
+  })
 }
 
 /** Whether the origin offers the response to shared caches in so many words. */
@@ -44,27 +113,4 @@ export function isMarkedPublic(fields: readonly Field[], { directives }: Freshne
   // CDN-Cache-Control often has nothing but a lifetime.
   const forBrowsers = parseDirectives(fieldLines(fields, 'cache-control'))
   return directives.has('public') || directives.has('s-maxage') || forBrowsers.has('public')
-}
-
-const mediaExtensions =
-  'a?png|jpe?g|gif|webp|avif|jxl|svgz?|ico|bmp|tiff?|mp4|m4[sv]|webm|mov|og[gv]|mkv|avi|ts'
-const assetPath = new RegExp(`^[^?]*\\.(css|m?js|woff2?|[ot]tf|eot|${mediaExtensions})(\\?|$)`, 'i')
-const codeTypes = 'text/css|(text|application)/(x-)?(java|ecma)script'
-const oldFontTypes = 'application/((x-)?font-|vnd\\.ms-fontobject)'
-const assetType = new RegExp(`^((image|font|video)/|${oldFontTypes}|(${codeTypes})\\s*(;|$))`, 'i')
-
-/**
- * Whether a response with a stated lifetime is the same for all users. An extension alone proves nothing, because many
- * applications answer /account/a.css with the page /account (web cache deception).
- */
-export function isPublic(
-  { target, proxied }: Pick<IngressRequest, 'target' | 'proxied'>,
-  fields: readonly Field[],
-  freshness: Freshness,
-): boolean {
-  if (isMarkedPublic(fields, freshness)) return true
-  return (
-    assetPath.test(proxied?.publicTarget ?? target) &&
-    assetType.test(fieldValue(fields, 'content-type') ?? '')
-  )
 }

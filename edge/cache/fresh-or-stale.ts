@@ -11,6 +11,12 @@ import { ageMs, type Freshness, freshForMs } from './response-age.ts'
 export type Use = 'fresh' | 'stale' | 'validate'
 
 export function useOf(freshness: Freshness, request: readonly Field[], now: number): Use {
+  if (freshness.isChanged) return 'validate'
+  const use = useByAge(freshness, request, now)
+  return use === 'fresh' && freshness.isDoubted ? 'stale' : use
+}
+
+function useByAge(freshness: Freshness, request: readonly Field[], now: number): Use {
   const left = freshForMs(freshness, now)
   const requested = requestDirectives(request)
   if (requested.size === 0 && left > 0 && !freshness.directives.has('no-cache')) return 'fresh'
@@ -50,8 +56,8 @@ export function wantsOnlyCached(request: readonly Field[]): boolean {
  * §4.2.4. Strictly, `s-maxage` implies `proxy-revalidate`; but an origin that also sends `stale-while-revalidate` or
  * `stale-if-error` means both.
  */
-function forbidsStale({ directives }: Freshness): boolean {
-  if (directives.has('must-revalidate') || directives.has('proxy-revalidate')) return true
+function forbidsStale({ directives, isDoubted }: Freshness): boolean {
+  if (isDoubted || directives.has('must-revalidate') || directives.has('proxy-revalidate')) return true
   const allowed = directives.has('stale-while-revalidate') || directives.has('stale-if-error')
   return directives.has('s-maxage') && !allowed
 }

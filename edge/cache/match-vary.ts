@@ -5,6 +5,7 @@
 
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, fieldValue, hasField } from '../semantics/message.ts'
+import { cookiesIn, isAnalyticsCookie } from './credentials.ts'
 
 /** Returns sorted names in lower case, or '*' if no other request ever matches. */
 export function varyNames(fields: readonly Field[]): readonly string[] | '*' {
@@ -60,6 +61,10 @@ const normalisedCharactersMax = 2048
 
 function normalised(name: string, value: string | undefined): string {
   if (value === undefined) return '-'
+  if (name === 'cookie') {
+    const read = cookiesIn(value).filter(cookie => !isAnalyticsCookie(cookie))
+    return read.length === 0 ? '-' : `=${read.join('; ')}`
+  }
   if (value.length > normalisedCharactersMax) return `~${value}`
   return /^accept(-language|-encoding|-charset)?$/.test(name)
     ? byPreference(value)

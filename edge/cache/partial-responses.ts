@@ -3,7 +3,13 @@
 // Media players and resumed downloads send only range requests. The cache stores no arbitrary parts (RFC 9111 §3.3,
 // §3.4): it fetches a small resource as a whole, and a large one in slices (sliced-file.ts).
 
-import { type Field, fieldValue, type IngressRequest } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldValue,
+  type IngressRequest,
+  type IngressResponse,
+  isNamed,
+} from '../semantics/message.ts'
 import type { ByteRange } from '../semantics/parse-range.ts'
 import { freshnessOf, noHeuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
@@ -33,6 +39,17 @@ export function cacheableBytesOf(
   const isCacheable =
     hasStatedLifetime(freshness) && storable({ request, response: whole, freshness, sharesCookies })
   return isCacheable ? totalBytesOf(response) : undefined
+}
+
+/** Returns the complete response that a range from the first to the last byte amounts to, as video players request it. */
+export function asComplete(response: IngressResponse): IngressResponse | undefined {
+  const range = response.status === 206 ? contentRangeOf(response.fields) : undefined
+  if (range === undefined || range.start > 0 || response.sizeBytes !== range.totalBytes) return undefined
+  return {
+    ...response,
+    status: 200,
+    fields: response.fields.filter(([name]) => !isNamed(name, 'content-range')),
+  }
 }
 
 function totalBytesOf({ status, fields, sizeBytes }: PartialExchange['response']): number | undefined {

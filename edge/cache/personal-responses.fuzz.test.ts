@@ -24,9 +24,10 @@ const controls = [
 
 const application = fc.record({
   credential: fc.oneof(
-    fc.constantFrom('Cookie', 'Authorization', 'X-API-Key'),
+    fc.constantFrom('Cookie', 'Authorization', 'X-API-Key', 'Client-Id'),
     fc.stringMatching(/^X-[A-Za-z]{1,12}$/),
   ),
+  type: fc.constantFrom('text/html', 'text/javascript', 'image/png', 'video/mp4'),
   status: fc.constantFrom(200, 200, 200, 301, 404),
   validators: fc.constantFrom(...validators),
   control: fc.constantFrom<Field[]>(
@@ -69,7 +70,7 @@ test('unless an origin says that it is public, nobody gets the response of anoth
         await ready
         if (isFailing) return { status: 503, fields: [], body: stream('down'), sizeBytes: 4 }
         const user = fieldValue(fields, app.credential.toLowerCase()) ?? '-'
-        const head: Field[] = [...app.validators, ...app.control]
+        const head: Field[] = [...app.validators, ...app.control, ['Content-Type', app.type]]
         if (fields.some(([name]) => /^if-(none-match|modified-since)$/i.test(name)))
           return { status: 304, fields: head, body: undefined, sizeBytes: undefined }
         const isPart = app.status === 200 && fieldValue(fields, 'range') !== undefined

@@ -7,7 +7,7 @@ import { type Answer, bytes, cacheable, createTestCache, respond } from './testi
 
 const personal = () => respond('page', ['Cache-Control', 'private'])
 const publicPage = () => respond('page', ['Cache-Control', 'public, max-age=60'])
-const withCookie = (i: number): Field[] => [['Cookie', `_ga=${i}`]]
+const withCookie = (i: number): Field[] => [['Cookie', `sid=${i}`]]
 
 /** Creates a cache whose origin takes 20 s per response. */
 function slowCache(answer: Answer) {
@@ -54,8 +54,8 @@ test('a page is shared if it has no length, or takes longer than its lifetime', 
 })
 
 test('a crowd sends one request for each variant', async () => {
-  const { crowd } = slowCache(() => cacheable('page', ['Vary', 'Theme']))
-  assert.deepEqual(await crowd('/', i => [['Theme', `${i % 3}`]]), [1, 3])
+  const { crowd } = slowCache(() => cacheable('page', ['Vary', 'Accept-Language']))
+  assert.deepEqual(await crowd('/', i => [['Accept-Language', `${i % 3}`]]), [1, 3])
 })
 
 test('nobody waits for a page that is known to be personal, until it is public', async () => {

@@ -17,15 +17,15 @@ import { type Cancellation, Canceller, cancellationOf } from '../semantics/cance
 import type { Field, IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { fieldValue, hasField, isNamed, withChanges } from '../semantics/message.ts'
 import { controlOf } from './cdn-cache-control.ts'
-import { hasCredentials, isPublic } from './credentials.ts'
+import { hasCredentials, isMarkedPublic } from './credentials.ts'
 import { useOf } from './fresh-or-stale.ts'
 import { variantOf } from './match-vary.ts'
 import { PrivatePaths } from './private-paths.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
-import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
+import { conditionsFor, tagConditionFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { type Sharing, SharingHints } from './sharing-hints.ts'
 import { type FallbackOptions, StaleFallback } from './stale-fallback.ts'
-import { forbidsStoring, hasStatedLifetime, isCookie, isOffered, storable } from './storable.ts'
+import { forbidsStoring, hasStatedLifetime, isCookie, isOffered, isTaggedFile, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
 import { storeArriving } from './store-arriving.ts'
@@ -87,6 +87,8 @@ interface Wait {
 const waitMs = { personal: 500, short: 5000, long: 30_000 }
 /** Unsuccessful waits for other requests before a request goes to the origin itself. */
 const waitsMax = 3
+/** A file is fetched to its end even if its visitor leaves, and one without a lifetime may never be wanted again. */
+const taggedBytesMax = 256 * 1024 * 1024
 
 export class RequestCoalescer {
   readonly fallback: StaleFallback
@@ -375,7 +377,9 @@ export class RequestCoalescer {
   ): Promise<Outcome> {
     const { store, now } = this.#options
     const old = store.find(flight.key, request.fields)
-    const conditions = old && isOffered(old, request) ? conditionsFor(old.fields) : undefined
+    // Dates have whole seconds, so the origin might confirm a page that has just changed.
+    const validators = old?.freshness.isChanged ? undefined : old?.fields
+    const conditions = validators && (isOffered(old!, request) ? conditionsFor : tagConditionFor)(validators)
     const requestedAt = now()
     const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
     // The body of a GET is not part of the key, so it is not forwarded.
@@ -424,7 +428,7 @@ export class RequestCoalescer {
       const confirmed = fields.filter(field => !cookies.includes(field))
       const stored = { ...old, fields: updatedFields(old.fields, confirmed) }
       const freshness = freshnessOf(stored, times, heuristic)
-      const renewed = { ...stored, freshness, isPublic: isPublic(request, stored.fields, freshness) }
+      const renewed = { ...stored, freshness, isPublic: isMarkedPublic(stored.fields, freshness) }
       if (storable({ request, response: stored, freshness, sharesCookies })) flight.renew(renewed)
       return { kind: 'stored', stored: renewed, status, cookies }
     }
@@ -441,7 +445,11 @@ export class RequestCoalescer {
       return { kind: 'passed', response, sharing: unstorableSharing(status) }
     }
     const freshness = freshnessOf({ status, fields }, times, heuristic)
-    if (!storable({ request, response, freshness, sharesCookies })) {
+    const exchange = { request, response, freshness, sharesCookies }
+    if (
+      !storable(exchange) &&
+      !(isTaggedFile(exchange) && this.#isWorthKeeping(flight.key, request, response))
+    ) {
       // One visitor's request must not end the coalescing for all.
       const isByRequest = /no-store/i.test(fieldValue(request.fields, 'cache-control') ?? '')
       return { kind: 'passed', response, sharing: isByRequest ? undefined : unstorableSharing(status) }
@@ -456,13 +464,23 @@ export class RequestCoalescer {
       names,
       variant,
       publicTarget: request.proxied?.publicTarget,
-      isPublic: isPublic(request, fields, freshness),
+      isPublic: isMarkedPublic(fields, freshness),
     }
     const arriving = storeArriving(this.#options, flight, response, head)
     if (arriving === 'too long' && old !== undefined) store.invalidate(flight.key)
     if (typeof arriving === 'string')
       return { kind: 'passed', response, sharing: arriving === 'no memory' ? undefined : 'paused' }
     return { kind: 'stored', ...arriving, status, cookies: [] }
+  }
+
+  /** Requests for a file without a lifetime do not wait for each other, so several may bring the same bytes. */
+  #isWorthKeeping(key: string, request: IngressRequest, { fields, sizeBytes = 0 }: IngressResponse): boolean {
+    const isSame = (copy: Head): boolean =>
+      !hasStatedLifetime(copy.freshness) &&
+      !copy.freshness.isChanged &&
+      fieldValue(copy.fields, 'etag') === fieldValue(fields, 'etag') &&
+      matches(copy, request.fields)
+    return sizeBytes <= taggedBytesMax && !this.#options.store.copiesOf(key).some(isSame)
   }
 }
 

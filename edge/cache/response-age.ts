@@ -15,6 +15,10 @@ export interface Freshness extends Control {
   /** `corrected_initial_age` (§4.2.3) at `receivedAt`. */
   readonly initialAgeMs: number
   readonly receivedAt: number
+  /** Another edge has forwarded a change of the page since. The response may still replace an error. */
+  readonly isChanged?: true
+  /** Another edge has seen a refusal since. The response is renewed at its next use, and is never served stale. */
+  readonly isDoubted?: true
 }
 
 /** Applies only if the operator sets `cache.heuristicPercent`. */

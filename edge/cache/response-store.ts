@@ -5,6 +5,7 @@ import { keyColumn, noRow } from '../../base/io/threads/row-table.ts'
 import type { Field } from '../semantics/message.ts'
 import { variantOf } from './match-vary.ts'
 import type { PurgeMatcher } from './purge.ts'
+import type { Freshness } from './response-age.ts'
 import type { Address } from './store/entries.ts'
 import {
   invalidationsAt,
@@ -13,6 +14,7 @@ import {
   OwnFlight,
   type StoreParts,
 } from './store/flights.ts'
+import { encodeHead } from './store/heads.ts'
 import { entry, state, variable } from './store/layout.ts'
 import { type Head, matches, type Stored } from './stored-response.ts'
 
@@ -56,6 +58,14 @@ export class Store {
   /** Whether any variant is stored. */
   has(key: string): boolean {
     return this.#variants(key).length > 0
+  }
+
+  /** Whether a variant or slice is stored, saved or being fetched. */
+  knows(key: string): boolean {
+    const { table } = this.#parts.entries
+    return (
+      table.transact(() => table.first(this.#addressOf(key).url)) !== noRow || this.hasUnloadedRecords(key)
+    )
   }
 
   /** Returns the heads of all variants and slices, also of those whose body is still arriving. */
@@ -129,6 +139,28 @@ export class Store {
   /** Removes all variants (RFC 9111 §4.4) and slices. Responses in progress are not stored either. */
   invalidate(key: string): void {
     this.#invalidate(this.#addressOf(key))
+  }
+
+  /** Marks all variants and slices until they are renewed. Responses in progress are not stored. */
+  amend(key: string, mark: Pick<Freshness, 'isChanged' | 'isDoubted'>): void {
+    const { entries, heads } = this.#parts
+    const { table } = entries
+    const { url } = this.#addressOf(key)
+    table.transact(() => {
+      table.add(invalidationsAt(url), 1)
+      const rows = []
+      for (let row = table.first(url); row !== noRow; row = table.next(row)) rows.push(row)
+      for (const row of rows) {
+        const version = table.get(row + entry.version)
+        if (entries.isIn(row, state.stored)) {
+          const { key: ownKey, ...head } = heads.at(row)
+          const freshness = { ...head.freshness, ...mark }
+          entries.setHead(row, encodeHead(this.#siteName, ownKey, { ...head, freshness }))
+        }
+        // There may be no room for the new head.
+        if (table.get(row + entry.version) === version) entries.invalidate(row)
+      }
+    })
   }
 
   /** Removes the URLs of which a variant matches. No response in progress is stored. */

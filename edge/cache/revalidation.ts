@@ -5,7 +5,7 @@
 
 import { parseTags } from '../semantics/entity-tag.ts'
 import { memoized } from '../semantics/memoized.ts'
-import { type Field, fieldLines, fieldValue, hasField } from '../semantics/message.ts'
+import { type Field, fieldLines, fieldValue, hasField, isNamed } from '../semantics/message.ts'
 import { withVaryByCoding } from './match-vary.ts'
 import { dateOf } from './response-age.ts'
 
@@ -63,6 +63,11 @@ export function conditionsFor(stored: readonly Field[]): Field[] | undefined {
   if (tag !== undefined) fields.push(['If-None-Match', tag])
   if (changed !== undefined) fields.push(['If-Modified-Since', changed])
   return fields
+}
+
+/** Like `conditionsFor`, but without the date, which an origin also confirms for any older file. */
+export function tagConditionFor(stored: readonly Field[]): Field[] | undefined {
+  return conditionsFor(stored.filter(([name]) => isNamed(name, 'etag')))
 }
 
 /**

@@ -96,6 +96,12 @@ export class SlicedFile {
     return withBody(joined(part(response.body, { start: 0, end: boundary - start }), rest))
   }
 
+  /** Stores or renews the first slice in the background. */
+  refreshFirst(): Promise<void> {
+    const key = sliceKey(this.#key, 0)
+    return this.#cache.coalescer.refresh(key, this.#request, this.#fetchSlice(0), this.#stored(0))
+  }
+
   /** Returns undefined for several ranges, and for a suffix of a file whose size is unknown. */
   #firstByte(): number | undefined {
     const range = fieldValue(this.#request.fields, 'range') ?? 'bytes=0-'

@@ -1,12 +1,13 @@
 // Decides whether a shared cache may store a response (RFC 9111 §3).
 //
-// The edge cannot know how an origin recognises its users. So it stores only what the origin or the owner has offered
-// for use without asking. The RFC allows more (§4.2.2, §7.3). Even a revalidated copy may be another user's: an origin
-// answers 304 if this user's file is older than that copy, or has the same version number.
+// The edge cannot know how an origin recognises its users. So it stores only what a stranger has got, or what the origin
+// calls public. It serves that without asking only if the origin or the owner has offered it for such use. The RFC allows
+// more (§4.2.2, §7.3).
 
 import { type Field, fieldLines, hasField, type IngressRequest } from '../semantics/message.ts'
+import { assetKindOf } from './asset-types.ts'
 import type { Control } from './cdn-cache-control.ts'
-import { hasCredentials, isMarkedPublic, isPublic } from './credentials.ts'
+import { hasCredentials, isMarkedPublic } from './credentials.ts'
 import { varyNames } from './match-vary.ts'
 import { parseDirectives, secondsOf } from './parse-cache-control.ts'
 import type { Freshness } from './response-age.ts'
@@ -31,20 +32,38 @@ export function forbidsStoring({ directives }: Control): boolean {
   return directives.has('private') || (directives.has('no-store') && !directives.has('must-understand'))
 }
 
-export function storable({ request, response, freshness, sharesCookies }: Exchange): boolean {
-  const { directives } = freshness
-  const { status, fields } = response
+function isForbidden({ request, response: { status, fields }, freshness }: Exchange): boolean {
   // Partial responses are not stored; ranges are cut from complete ones.
-  if (request.method !== 'GET' || status < 200 || status === 206 || status === 304) return false
-  if (parseDirectives(fieldLines(request.fields, 'cache-control')).has('no-store')) return false
-  if (directives.has('must-understand') && !understood.has(status)) return false
-  const varied = varyNames(fields)
-  if (forbidsStoring(freshness) || varied === '*') return false
-  if (hasField(request.fields, 'authorization') && !isMarkedPublic(fields, freshness)) return false
-  const isKnown = hasCredentials(request.fields, varied)
+  if (request.method !== 'GET' || status < 200 || status === 206 || status === 304) return true
+  if (parseDirectives(fieldLines(request.fields, 'cache-control')).has('no-store')) return true
+  if (freshness.directives.has('must-understand') && !understood.has(status)) return true
+  if (forbidsStoring(freshness) || varyNames(fields) === '*') return true
+  return hasField(request.fields, 'authorization') && !isMarkedPublic(fields, freshness)
+}
+
+const isKnown = ({ request, response }: Exchange): boolean =>
+  hasCredentials(request.fields, [varyNames(response.fields)].flat())
+
+export function storable(exchange: Exchange): boolean {
+  const { request, response, freshness, sharesCookies } = exchange
+  const { status, fields } = response
+  if (isForbidden(exchange)) return false
   if (!hasStatedLifetime(freshness))
-    return isOffered({ status, fields, freshness }, request) && !fields.some(isCookie) && !isKnown
-  return (sharesCookies || !fields.some(isCookie)) && (!isKnown || isPublic(request, fields, freshness))
+    return isOffered({ status, fields, freshness }, request) && !fields.some(isCookie) && !isKnown(exchange)
+  return (
+    (sharesCookies || !fields.some(isCookie)) && (isMarkedPublic(fields, freshness) || !isKnown(exchange))
+  )
+}
+
+/**
+ * Whether a stranger has got a file that can be kept for revalidation. Frameworks give every page and every answer of an
+ * API an ETag, but no Last-Modified. A date alone would not do: an origin also confirms it for any older file.
+ */
+export function isTaggedFile(exchange: Exchange): boolean {
+  const { status, fields } = exchange.response
+  if (status !== 200 || !hasField(fields, 'etag') || fields.some(isCookie)) return false
+  const isFile = hasField(fields, 'last-modified') || assetKindOf(fields) !== false
+  return isFile && !isForbidden(exchange) && !isKnown(exchange)
 }
 
 /** Whether the response has a lifetime, or the origin or a cache rule lets the edge serve it stale. */

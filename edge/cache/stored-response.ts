@@ -15,7 +15,7 @@ export interface Head {
   /** Fields named by Vary, and their normalised values in the request. */
   readonly names: readonly string[]
   readonly variant: string
-  /** Whether the response is the same for all users, as `isPublic` of credentials.ts has it. */
+  /** Whether the origin has marked the response as public. */
   readonly isPublic: boolean
   /** The path and query that the visitor requested, which a purge compares. */
   readonly publicTarget?: string | undefined

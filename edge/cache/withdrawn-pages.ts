@@ -2,12 +2,14 @@
 // Every response to GET and HEAD is examined, also if the cache does not store it.
 //
 // 404 and 410 speak for all visitors. Other answers may be meant for one visitor, who must not be able to keep a page
-// out of the cache.
+// out of the cache. The other edges are told which of the two it was (page-notices.ts).
 
 import { within } from '../../base/concurrency/within.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import { controlOf } from './cdn-cache-control.ts'
 import { hasCredentials } from './credentials.ts'
 import { variantOf } from './match-vary.ts'
+import type { PageNotice } from './page-notices.ts'
 import { freshForMs, freshnessOf, type Heuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
 import type { FallbackOptions } from './stale-fallback.ts'
@@ -17,6 +19,7 @@ import { type Head, matches, variantNames } from './stored-response.ts'
 interface Options extends Pick<FallbackOptions, 'store' | 'hints' | 'now' | 'after'> {
   readonly heuristic: Heuristic
   readonly sharesCookies: boolean
+  readonly tell: (kind: PageNotice['kind'], keys: readonly string[], request: IngressRequest) => void
 }
 
 /** The keys of one page: for the scheme of the request, and for the other one. */
@@ -30,6 +33,8 @@ const isSuccess = (status: number): boolean => (status >= 200 && status < 300) |
 
 /** Answers other than 404 and 410 end a fresh copy at most once in this time. */
 const repeatMs = 60_000
+/** Time in which a further 404 or 410 is no news for the other edges, unless it ends a copy. */
+const retellMs = 1000
 /** Longest wait of a response for the deletion of saved records. */
 const flushMs = 1000
 
@@ -55,13 +60,21 @@ export class WithdrawnPages {
     response: IngressResponse,
     before: number,
   ): Promise<void> | undefined {
-    const { store } = this.#options
+    const { store, tell, now } = this.#options
     const { status, fields } = response
     if (!isSuccess(status) && !isRefusal(status) && !isRemoval(status)) return undefined
     if (isSuccess(status) && this.#isWithdrawnSince(key, before)) store.invalidate(key)
     const isToHttps =
       !request.secure && isRedirect(status) && /^https:/i.test(fieldValue(fields, 'location') ?? '')
-    const ended = (isToHttps ? [key] : [key, otherKey]).filter(one => this.#withdraw(one, request, response))
+    const keys = isToHttps ? [key] : [key, otherKey]
+    const isRecent =
+      !isSuccess(status) && now() - this.withdrawnAt(key) < (isRemoval(status) ? retellMs : repeatMs)
+    const ended = keys.filter(one => this.#withdraw(one, request, response))
+    if (ended.length > 0 || !(isSuccess(status) || isRecent)) {
+      const isForAll = !isPersonal(request)
+      if (isForAll || isRemoval(status))
+        tell(isForAll && isRemoval(status) ? 'removed' : 'doubted', keys, request)
+    }
     return ended.length > 0 ? within(this.#options, flushMs, store.flush()) : undefined
   }
 
@@ -75,13 +88,16 @@ export class WithdrawnPages {
   #withdraw(key: string, request: IngressRequest, response: IngressResponse): boolean {
     const { store, hints, now } = this.#options
     const { status } = response
-    const isPersonal = hasCredentials(request.fields) || request.proxied?.bypassesCache === true
-    if (isSuccess(status) && isPersonal) return false
-    const copies = store.copiesOf(key)
+    const isOfUser = isPersonal(request)
+    if (isSuccess(status) && isOfUser) return false
+    // A copy that is kept only for revalidation needs no lifetime.
+    const isTaken = (copy: Head): boolean =>
+      !isSuccess(status) || isOffered(copy, request) || forbidsStoring(controlOf(response.fields))
+    const copies = store.copiesOf(key).filter(isTaken)
     const isSaved = store.hasUnloadedRecords(key)
     if (isSuccess(status) && ((copies.length === 0 && !isSaved) || !this.#isUnstorable(request, response)))
       return false
-    const endsFresh = isRemoval(status) || (!isPersonal && now() - this.withdrawnAt(key) >= repeatMs)
+    const endsFresh = isRemoval(status) || (!isOfUser && now() - this.withdrawnAt(key) >= repeatMs)
     const isEnded = (copy: Head): boolean => {
       if (copy.status === status && !isSuccess(status)) return false
       if (isRemoval(status)) return true
@@ -90,7 +106,7 @@ export class WithdrawnPages {
       // A user's refusal also ends a copy that only strangers may get.
       return (
         matches({ ...copy, isPublic: true }, request.fields) ||
-        !(isPersonal || isForOtherVariant(copy, request, response))
+        !(isOfUser || isForOtherVariant(copy, request, response))
       )
     }
     const hasEnded = (isSaved && endsFresh) || copies.some(isEnded)
@@ -122,6 +138,9 @@ export class WithdrawnPages {
     return `withdrawn ${kind} ${this.#options.store.hashOf(key)}`
   }
 }
+
+const isPersonal = ({ fields, proxied }: IngressRequest): boolean =>
+  hasCredentials(fields) || proxied?.bypassesCache === true
 
 /** Whether the response was chosen by a field in which the copy differs, like a redirect by language. */
 function isForOtherVariant(copy: Head, request: IngressRequest, { fields }: IngressResponse): boolean {

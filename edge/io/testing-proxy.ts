@@ -126,6 +126,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     secretsOf,
     otherEdges: {
       onPurge: apply => (applyPurge = apply),
+      tell() {},
       knowsPurges: () => true,
       shieldOf: async () => undefined,
       checkWays: async () => undefined,

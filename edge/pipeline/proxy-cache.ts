@@ -6,10 +6,18 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { controlOf } from '../cache/cdn-cache-control.ts'
-import { hasCredentials, isPublic } from '../cache/credentials.ts'
+import { asStranger, hasCredentials, isMarkedPublic } from '../cache/credentials.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
-import { cacheableBytesOf } from '../cache/partial-responses.ts'
+import {
+  changedAt,
+  noteChange,
+  noticeKeysMax,
+  type PageNotice,
+  type SiteCache,
+} from '../cache/page-notices.ts'
+import { asComplete, cacheableBytesOf } from '../cache/partial-responses.ts'
+import { type AssetRequest, PublicAssets, type PublicAssetsOptions } from '../cache/public-assets.ts'
 import {
   type CoalescerOptions,
   type FetchFromOrigin,
@@ -24,30 +32,41 @@ import {
   responseFromStored,
   withCacheStatus,
 } from '../cache/response-from-cache.ts'
-import { requiresOrigin, sameRepresentation, updatedFields, withDate } from '../cache/revalidation.ts'
+import {
+  requiresOrigin,
+  sameRepresentation,
+  tagConditionFor,
+  updatedFields,
+  withDate,
+} from '../cache/revalidation.ts'
 import { type SliceCache, SlicedFile } from '../cache/sliced-file.ts'
-import { forbidsStoring, isCookie } from '../cache/storable.ts'
+import { forbidsStoring, hasStatedLifetime, isCookie, isOffered } from '../cache/storable.ts'
 import { fileBytesMin } from '../cache/store/body-files.ts'
 import { BodyGoneFault } from '../cache/store/stored-body.ts'
 import type { Readable, Stored } from '../cache/stored-response.ts'
 import { type PageKeys, WithdrawnPages } from '../cache/withdrawn-pages.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
+import { clientOf } from '../proxy/site-slots.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import {
   type Answer,
+  fieldValue,
   hasField,
   type IngressRequest,
   type IngressResponse,
+  isNamed,
   withChanges,
 } from '../semantics/message.ts'
 
-export interface CacheOptions extends CoalescerOptions {
+export interface CacheOptions extends CoalescerOptions, PublicAssetsOptions, SiteCache {
   readonly origin: Pick<Origin, 'name'>
   /** Size of the slices in which larger resources are stored for range requests. */
   readonly sliceBytes: number
+  /** Passes a notice to the other edges. */
+  readonly onNotice?: ((notice: PageNotice) => void) | undefined
 }
 
 type Next = (context: RequestContext) => Answer
@@ -56,15 +75,23 @@ type Next = (context: RequestContext) => Answer
 const restoreMs = { beforeOrigin: 250, besideOrigin: 5000 }
 
 export function proxyCache(options: CacheOptions): IngressStep {
+  const tell: Cache['tell'] = (kind, keys, { client }) =>
+    options.onNotice?.({ kind, keys: keys.slice(0, noticeKeysMax), client: clientOf(client) })
   const cache = {
     ...options,
+    tell,
+    assets: new PublicAssets(options),
     coalescer: new RequestCoalescer(options),
-    withdrawn: new WithdrawnPages(options),
+    withdrawn: new WithdrawnPages({ ...options, tell }),
   }
   return (context, next) => new CacheRequest(cache, context, next).answer()
 }
 
-type Cache = CacheOptions & SliceCache & { readonly withdrawn: WithdrawnPages }
+interface Cache extends CacheOptions, SliceCache {
+  readonly withdrawn: WithdrawnPages
+  readonly assets: PublicAssets
+  readonly tell: (kind: PageNotice['kind'], keys: readonly string[], request: IngressRequest) => void
+}
 
 /** One request on its way through the cache. */
 class CacheRequest {
@@ -97,7 +124,92 @@ class CacheRequest {
   }
 
   #read(): Answer {
-    return this.#request.method === 'GET' ? this.#get() : this.#head()
+    const { store, assets } = this.#cache
+    const request = this.#request
+    const stored = store.find(this.#key, request.fields)
+    if (stored !== undefined || !hasCredentials(request.fields))
+      return request.method === 'GET' ? this.#get(stored) : this.#head()
+    const found = assets.find(this.#key, request)
+    return found === undefined ? this.#readAsUser() : this.#readCopy(found.copy, found.stranger)
+  }
+
+  /** The response may show that users can have the copy of strangers. */
+  #readAsUser(): Answer {
+    if (this.#request.method !== 'GET') return this.#head()
+    return andThen(this.#get(undefined), response => this.#cache.assets.examine(this.#asset(), response))
+  }
+
+  /** Gives a known user the copy of strangers. */
+  #readCopy(copy: Stored, stranger: IngressRequest): Answer {
+    const { assets, coalescer, now } = this.#cache
+    if (useOf(copy.freshness, stranger.fields, now()) === 'validate') {
+      const isWhole = copy.key === this.#key
+      const stale = isWhole ? coalescer.fallback.atOnce(this.#key, stranger) : undefined
+      if (stale !== undefined) return this.#fromStored(stale, { fwd: 'stale', fwdStatus: 504, stored: true })
+      const isPlain = this.#request.method === 'GET' && !wantsOnlyCached(stranger.fields)
+      return isWhole && isPlain ? this.#confirm(copy, stranger) : this.#readAsUser()
+    }
+    // A missing slice is fetched from the origin, which may have closed the file to strangers, or begin a session.
+    return andThen(this.#of(stranger).answer(), response => {
+      const { status, fields } = response
+      if ((status < 300 || status === 304 || status === 416) && !fields.some(isCookie)) return response
+      discard(response.body)
+      if (!isError(status)) assets.notePersonal(copy)
+      return this.#readAsUser()
+    })
+  }
+
+  /** Serves `copy` if the origin confirms its tag for this very request. `owner` is a request that the copy matches. */
+  async #confirm(copy: Stored, owner: IngressRequest): Promise<IngressResponse> {
+    const { store, assets, coalescer, meter } = this.#cache
+    const request = this.#request
+    const isUser = owner !== request
+    const condition = copy.freshness.isChanged ? undefined : tagConditionFor(copy.fields)
+    const fields = condition && [...request.fields.filter(([name]) => !isValidator(name)), ...condition]
+    meter.count('cache.misses')
+    const response = await this.#fetchOrigin({ fields: fields ?? request.fields, body: noBody })
+    const { status } = response
+    const isConfirmed = status === 304 && condition !== undefined
+    const stored = isConfirmed ? copy : isError(status) && coalescer.fallback.insteadOfError(this.#key, owner)
+    if (stored) {
+      discard(response.body)
+      if (isConfirmed && isUser && hasStatedLifetime(copy.freshness)) assets.renew(this.#asset())
+      const cookies = isConfirmed ? response.fields.filter(isCookie) : []
+      return this.#fromOutcome({ kind: 'stored', stored, status, cookies }, 'stale')
+    }
+    const isReplaced = status < 300 && fieldValue(response.fields, 'etag') !== fieldValue(copy.fields, 'etag')
+    if (isReplaced && !isUser) store.invalidate(this.#key)
+    return this.#withStatus(isUser ? assets.examine(this.#asset(), response) : response, 'stale')
+  }
+
+  #of(request: IngressRequest): CacheRequest {
+    return new CacheRequest(this.#cache, { ...this.#context, request }, this.#nextStep)
+  }
+
+  #asset(): AssetRequest {
+    const request = this.#request
+    const fetchAsStranger: AssetRequest['fetchAsStranger'] = slicedBytes => {
+      const changes = { trace: undefined, interim: () => {} }
+      return this.#of(withChanges(asStranger(request), changes, new Canceller())).#refresh(slicedBytes)
+    }
+    return { key: this.#key, request, fetchAsStranger }
+  }
+
+  /** Returns the origin's status, or 0 if another request has asked it. */
+  async #refresh(slicedBytes = 0): Promise<number> {
+    const { store, coalescer, sliceBytes } = this.#cache
+    const request = this.#request
+    let status = 0
+    const fetchOrigin: FetchFromOrigin = async (...args) => {
+      const response = await this.#fetchOrigin(...args)
+      status = response.status
+      return response
+    }
+    const seen = store.find(this.#key, request.fields)
+    if (seen === undefined && slicedBytes > sliceBytes)
+      await new SlicedFile(this.#cache, this.#key, request, fetchOrigin).refreshFirst()
+    else await coalescer.refresh(this.#key, request, fetchOrigin, seen)
+    return status
   }
 
   /** Asks the origin if the saved response is late. That response is still served if the origin fails or hangs. */
@@ -122,8 +234,10 @@ class CacheRequest {
     // The shield may not know of the withdrawal, and would hand back its own copy.
     const avoidsShield =
       context.isShared && withdrawn.withdrawnAt(this.#key) > 0 && store.copiesOf(this.#key).length === 0
+    const changed = context.isShared ? changedAt(this.#cache, this.#key) : 0
+    const sent = changed > 0 ? { ...context, changedAt: changed } : context
     return andThen(
-      this.#nextStep(avoidsShield ? { ...context, isShared: false } : context),
+      this.#nextStep(avoidsShield ? { ...sent, isShared: false } : sent),
       response =>
         withdrawn.examine(keys, context.request, response, before)?.then(() => response) ?? response,
     )
@@ -147,10 +261,9 @@ class CacheRequest {
     }
   }
 
-  #get(): Answer {
+  #get(stored: Stored | undefined): Answer {
     const { store, coalescer, meter, now, onBug } = this.#cache
     const { fields } = this.#request
-    const stored = store.find(this.#key, fields)
     const use = stored && useOf(stored.freshness, fields, now())
     if (use === 'fresh' || use === 'stale') {
       meter.count('cache.hits')
@@ -161,7 +274,9 @@ class CacheRequest {
     if (wantsOnlyCached(fields)) return notCached()
     // A range of a large file must not wait for all bytes before it, if the file has changed.
     if (hasField(fields, 'range') && (stored?.body.sizeBytes ?? fileBytesMin) >= fileBytesMin)
-      return this.#getPart(stored)
+      return stored && !isOffered(stored, this.#request)
+        ? this.#confirm(stored, this.#request)
+        : this.#getPart(stored)
     if (stored !== undefined || !SlicedFile.isKnown(store, this.#key, this.#request))
       return this.#fetchWhole(stored)
     return this.#fromSlices().then(response => response ?? this.#fetchWhole(stored))
@@ -203,10 +318,11 @@ class CacheRequest {
     if (sliced !== undefined) return sliced
     const requestedAt = now()
     const isShared = !coalescer.isUnshared(this.#key, request)
-    const response = await this.#unlessLate(stale, context =>
-      this.#bypass('partial', () => this.#forward({ ...context, isShared })),
-    )
-    if (response === undefined) return this.#fetchWhole(stale)
+    const evaluate = coalescer.beginAlone(this.#key, request)
+    this.#cache.meter.count('cache.bypassed')
+    const received = await this.#unlessLate(stale, context => this.#forward({ ...context, isShared }))
+    if (received === undefined) return this.#fetchWhole(stale)
+    const response = this.#withStatus(received, 'partial')
     const standIn = isError(response.status)
       ? coalescer.fallback.insteadOfError(this.#key, request)
       : undefined
@@ -216,7 +332,12 @@ class CacheRequest {
     }
     const times = { requestedAt, receivedAt: now() }
     const bytes = cacheableBytesOf({ request, response, times }, this.#cache)
-    if (bytes === undefined) return response
+    if (bytes === undefined) {
+      // A file without a lifetime is kept only if a visitor requests all of it.
+      const whole = asComplete(received)
+      const outcome = whole && evaluate(whole)
+      return outcome?.kind === 'stored' ? this.#fromOutcome(outcome, 'partial') : response
+    }
     const continued = this.#slices().continue(response)
     if (continued === undefined)
       void coalescer.complete(this.#key, request, bytes, this.#fetchOrigin).catch(onBug)
@@ -261,7 +382,7 @@ class CacheRequest {
         const confirmed = sharesCookies ? fields : fields.filter(field => !isCookie(field))
         const updated = { ...stored, fields: updatedFields(stored.fields, withDate(confirmed, receivedAt)) }
         const freshness = freshnessOf(updated, { requestedAt, receivedAt }, heuristic)
-        const renewed = { ...updated, freshness, isPublic: isPublic(request, updated.fields, freshness) }
+        const renewed = { ...updated, freshness, isPublic: isMarkedPublic(updated.fields, freshness) }
         if (renewed.isPublic || !hasCredentials(request.fields, stored.names)) flight.renew(renewed)
       } else store.invalidate(this.#key)
     }
@@ -295,8 +416,15 @@ class CacheRequest {
     const { origins, path } = this.#address
     const response = await this.#bypass('method', this.#nextStep)
     if (isSafe(this.#request.method)) return response
-    for (const gone of invalidated(origins.split(' '), path, this.#request, response))
-      for (const one of [origins, this.#otherOrigins()]) this.#cache.store.invalidate(`${one} ${gone}`)
+    const { store, coalescer, tell, now } = this.#cache
+    const request = this.#request
+    const paths = invalidated(origins.split(' '), path, request, response)
+    const keys = paths.flatMap(gone => [`${origins} ${gone}`, `${this.#otherOrigins()} ${gone}`])
+    for (const key of keys) store.invalidate(key)
+    if (keys.length === 0 || request.fromEdge || (paths.length === 1 && coalescer.isPrivate(request)))
+      return response
+    for (const key of keys) noteChange(this.#cache, key, now())
+    tell(request.method === 'DELETE' ? 'removed' : 'changed', keys, request)
     return response
   }
 
@@ -343,9 +471,10 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   return { origins, path: pathOf(context.request.target) ?? '*' }
 }
 
-function isConditional(request: IngressRequest): boolean {
-  return hasField(request.fields, 'if-none-match') || hasField(request.fields, 'if-modified-since')
-}
+const isValidator = (name: string): boolean =>
+  isNamed(name, 'if-none-match') || isNamed(name, 'if-modified-since')
+
+const isConditional = ({ fields }: IngressRequest): boolean => fields.some(([name]) => isValidator(name))
 
 /** §5.2.1.7 */
 function notCached(): IngressResponse {

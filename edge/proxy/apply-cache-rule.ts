@@ -1,40 +1,58 @@
 // Applies a cache rule of `_proxy.json` to a request, and the rule's lifetime to the response.
 //
 // What a rule leaves out of the key is also removed from the request, so the origin cannot answer by it. The lifetime
-// applies only to requests without credentials whose remaining cookies are all in the key. Any other response may be
-// personal.
+// applies only to requests whose credentials are all in the key. Any other response may be personal.
 
 import { controlOf } from '../cache/cdn-cache-control.ts'
-import { anonymousMark, fieldKindOf, variantField } from '../cache/credentials.ts'
+import {
+  anonymousMark,
+  cookiesIn,
+  fieldKindOf,
+  isAnalyticsCookie,
+  variantField,
+} from '../cache/credentials.ts'
+import { freshnessOf, noHeuristic } from '../cache/response-age.ts'
 import { forbidsStoring, isCookie } from '../cache/storable.ts'
 import type { IngressStep } from '../request-context.ts'
-import { type Field, fieldLines, type IngressRequest, isNamed } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldLines,
+  type IngressRequest,
+  type IngressResponse,
+  isNamed,
+} from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
 import type { CacheRule } from '../sites/proxy-file.ts'
 
 /** A request goes to an origin with these changes. */
 export type OriginChanges = Required<Pick<IngressRequest, 'target' | 'fields' | 'proxied'>>
 
-export function applyCacheRule(rule: CacheRule, { target, fields, proxied }: OriginChanges): OriginChanges {
-  const cookies = fieldLines(fields, 'cookie')
-    .flatMap(line => line.split(';'))
-    .map(cookie => cookie.trim())
-    .filter(cookie => cookie !== '')
+/** `isFromEdge`: the other edge has applied `ignoreReloads`, so Cache-Control is its own. */
+export function applyCacheRule(
+  rule: CacheRule,
+  { target, fields, proxied }: OriginChanges,
+  isFromEdge = false,
+): OriginChanges {
+  const cookies = fieldLines(fields, 'cookie').flatMap(cookiesIn)
   if (rule.bypass || cookies.some(cookie => isListed(cookie, rule.bypassCookies)))
     return { target, fields, proxied: { ...proxied, bypassesCache: true } }
   const keyed = cookies.filter(cookie => isListed(cookie, rule.keyCookies))
   const kept = cookies.filter(cookie => keyed.includes(cookie) || !isListed(cookie, rule.ignoreCookies))
-  const kinds = fields.map(([name]) => fieldKindOf(name))
-  // With a lifetime, the owner vouches for the application's own fields.
-  const hasKey = kinds.includes('secret') || (kinds.includes('custom') && rule.lifetime === undefined)
-  const isAnonymous = kept.length === keyed.length && !hasKey
-  const lifetimeS = isAnonymous ? rule.lifetime : undefined
-  const replaced = ['cookie', variantField, ...(rule.ignoreReloads ? ['cache-control', 'pragma'] : [])]
+  const isAnonymous =
+    kept.every(cookie => keyed.includes(cookie) || isAnalyticsCookie(cookie)) &&
+    fields.every(([name]) => fieldKindOf(name) === 'plain' || isNamed(name, 'cookie'))
+  const lifetimeS = rule.lifetime ?? rule.defaultLifetime
+  const fieldsFor = (sentCookies: readonly string[], variant: string): Field[] => {
+    const own: Field[] = sentCookies.length > 0 ? [['Cookie', sentCookies.join('; ')]] : []
+    if (lifetimeS !== undefined || rule.keyCookies.length > 0)
+      own.push([variantField, encodeURIComponent(`${variant};${keyed.join(';')}`)])
+    return own
+  }
+  const anonymous = `${anonymousMark};${lifetimeS}`
+  const reloads = rule.ignoreReloads && !isFromEdge ? ['cache-control', 'pragma'] : []
+  const replaced = ['cookie', variantField, ...reloads]
   const sent = fields.filter(([name]) => !replaced.includes(name.toLowerCase()))
-  if (kept.length > 0) sent.push(['Cookie', kept.join('; ')])
-  const variant = isAnonymous ? `${anonymousMark};${lifetimeS}` : 'known'
-  if (rule.lifetime !== undefined || rule.keyCookies.length > 0)
-    sent.push([variantField, encodeURIComponent(`${variant};${keyed.join(';')}`)])
+  sent.push(...fieldsFor(kept, isAnonymous ? anonymous : 'known'))
   const publicTarget = withKeptQuery(proxied.publicTarget, rule)
   const dropped = parametersOf(proxied.publicTarget).filter(parameter => !isKept(parameter, rule))
   return {
@@ -44,7 +62,9 @@ export function applyCacheRule(rule: CacheRule, { target, fields, proxied }: Ori
     proxied: {
       publicTarget,
       alias: proxied.alias,
-      lifetimeS,
+      lifetimeS: isAnonymous ? lifetimeS : undefined,
+      isDefaultLifetime: rule.lifetime === undefined,
+      ...(!isAnonymous && { forStrangers: { fields: fieldsFor(keyed, anonymous), lifetimeS } }),
       staleOnErrorMs: rule.staleOnError === undefined ? undefined : 1000 * rule.staleOnError,
     },
   }
@@ -81,20 +101,29 @@ function withParameters(target: string, isWanted: (parameter: string) => boolean
 /** Errors and temporary redirects keep the lifetime that the origin gives them. */
 const lastingStatuses = new Set([200, 203, 204, 206, 301, 304, 308])
 
-/** Writes the lifetime as CDN-Cache-Control, so that browsers still follow the origin's Cache-Control. */
 export function overrideLifetime(): IngressStep {
   return (context, next) => {
-    const lifetimeS = context.request.proxied?.lifetimeS
-    if (lifetimeS === undefined) return next(context)
-    return Promise.resolve(next(context)).then(response => {
-      const { status, fields } = response
-      if (!lastingStatuses.has(status) || fields.some(isCookie) || forbidsStoring(controlOf(fields)))
-        return response
-      const lifetime: Field = ['CDN-Cache-Control', `max-age=${lifetimeS}`]
-      return {
-        ...response,
-        fields: [...fields.filter(([name]) => !isNamed(name, 'cdn-cache-control')), lifetime],
-      }
-    })
+    const { proxied } = context.request
+    if (proxied?.lifetimeS === undefined) return next(context)
+    return Promise.resolve(next(context)).then(response => withRuleLifetime(proxied, response))
+  }
+}
+
+/** Writes the lifetime as CDN-Cache-Control, so that browsers still follow the origin's Cache-Control. */
+export function withRuleLifetime(
+  proxied: IngressRequest['proxied'],
+  response: IngressResponse,
+): IngressResponse {
+  const { status, fields } = response
+  if (proxied?.lifetimeS === undefined || !lastingStatuses.has(status)) return response
+  if (fields.some(isCookie) || forbidsStoring(controlOf(fields))) return response
+  if (proxied.isDefaultLifetime) {
+    const { explicit, directives } = freshnessOf(response, { requestedAt: 0, receivedAt: 0 }, noHeuristic)
+    if (explicit || directives.has('no-cache')) return response
+  }
+  const lifetime: Field = ['CDN-Cache-Control', `max-age=${proxied.lifetimeS}`]
+  return {
+    ...response,
+    fields: [...fields.filter(([name]) => !isNamed(name, 'cdn-cache-control')), lifetime],
   }
 }

@@ -8,6 +8,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { noticeReader } from '../cache/page-notices.ts'
 import { purgeMatcher } from '../cache/purge.ts'
 import { originFailed } from '../pipeline/forward-to-origin.ts'
 import { type RequestContext, requestedAddress, required } from '../request-context.ts'
@@ -75,6 +76,8 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     state.storeOf(tenureOf(label)).purge(purgeMatcher(purge))
     meter.count('cache.purges')
   })
+  const readNotice = noticeReader(options.now)
+  otherEdges?.onNotice?.((label, notice) => readNotice(state.of(tenureOf(label), ''), notice))
   const originsOf = (name: string): SiteOrigins => {
     const known = sites.get(tenureOf(name))
     if (known !== undefined) return known
@@ -134,7 +137,7 @@ function changesFor(
   { path, alias }: OriginTarget,
   knowsPurges: PurgeKnowledge,
 ): OriginChanges {
-  const { method, fields, addedFields, check } = context.request
+  const { method, fields, addedFields, check, fromEdge } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
   const plain = { target: path, fields, proxied: { publicTarget, alias } }
   if (method !== 'GET' && method !== 'HEAD')
@@ -142,7 +145,7 @@ function changesFor(
   if (addedFields?.length || check !== undefined)
     return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
   const rule = context.rules?.proxy?.cacheRuleFor(segments)
-  const changes = rule === undefined ? plain : applyCacheRule(rule, plain)
+  const changes = rule === undefined ? plain : applyCacheRule(rule, plain, fromEdge !== undefined)
   if (knowsPurges === true) return changes
   // The first of two equal directives counts.
   const control = knowsPurges === false ? 'no-cache' : `max-age=${cutOffAgeS}`

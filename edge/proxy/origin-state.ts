@@ -103,14 +103,17 @@ export class OriginState {
   /** Returns the state that the steps to one origin of a site need. `scope` is the key of its own counts. */
   of(site: string, origin: string) {
     const { counts } = this
-    const scope = counts.keyOf(origin, counts.keyOf(`site ${site}`))
+    const siteScope = counts.keyOf(`site ${site}`)
+    const scope = counts.keyOf(origin, siteScope)
     return {
       counts,
       scope,
       store: this.storeOf(site),
       arriving: this.#arriving.shareOf(site),
       completing: counts.limit(`completing ${scope}`, completingMax),
+      probing: counts.limit(`probing ${scope}`, 1),
       hints: notesIn(this.#hints, scope),
+      siteHints: notesIn(this.#hints, siteScope),
       health: notesIn(this.#health, scope),
       windows: this.#windows,
     }

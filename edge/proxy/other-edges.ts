@@ -1,6 +1,7 @@
 // What the cache for origins needs from the other edges of a network. services/proxy/ implements it.
 
 import type { Duplex } from 'node:stream'
+import type { PageNotice } from '../cache/page-notices.ts'
 import type { Purge } from '../cache/purge-request.ts'
 import type { Origin } from './origin-messages.ts'
 
@@ -28,6 +29,10 @@ export interface WebServerOfEdge {
 export interface OtherEdges {
   /** Calls `apply` with each purge, before the edge confirms it. Only the main thread gets them. */
   onPurge?(apply: (label: string, purge: Purge) => void): void
+  /** Calls `apply` with each notice of another edge. Only the main thread gets them. */
+  onNotice?(apply: (label: string, notice: PageNotice) => void): void
+  /** Sends a notice to the other edges of the site, without waiting for them. */
+  tell(label: string, notice: PageNotice): void
   /**
    * Whether this edge knows all purges. It returns a promise only if it has to ask other edges first, and 'cut off' if
    * it has reached none of them for long.

@@ -184,7 +184,9 @@ describe('compression', () => {
 
   test('leaves alone what a client may rely on, unless the owner demands it', async t => {
     const { url: origin } = await startOrigin(t, ({ headers }, to) =>
-      to.writeHead(200, { 'Content-Type': 'text/plain', ...JSON.parse(`${headers['x-answer']}`) }).end(page),
+      to
+        .writeHead(200, { 'Content-Type': 'text/plain', ...JSON.parse(`${headers['x-answer'] ?? '{}'}`) })
+        .end(page),
     )
     const usual = await startEdge(t, { origin, settings: {} })
     const always = await startEdge(t, { origin, settings: { compress: true } })

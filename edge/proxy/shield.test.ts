@@ -11,9 +11,15 @@ import type { ShieldWay } from './other-edges.ts'
 import { readEdgeRequest } from './shield-field.ts'
 
 /** Starts an origin, a shield that serves the version `root`, and an edge that uses it. */
-async function shielded(t: TestContext, answer: RequestListener, root = 'root', pull = {}) {
+async function shielded(
+  t: TestContext,
+  answer: RequestListener,
+  root = 'root',
+  pull = {},
+  cache: object[] = [],
+) {
   const { url, seen } = await startOrigin(t, answer)
-  const site = { origin: url, settings: { shield: true } }
+  const site = { origin: url, settings: { shield: true }, cache }
   const sites = { find: () => ({ root, sequence: 1 }), labelOfDomain: () => 'shop' }
   const shield = await startEdge(t, { ...site, pull, ingress: { sites } })
   const ingress: Handler = request =>
@@ -32,7 +38,10 @@ async function shielded(t: TestContext, answer: RequestListener, root = 'root', 
     idleMs: 60_000,
   })
   t.after(() => Promise.all([way.close(), server.close(0)]))
-  const { send } = await startEdge(t, { ...site, otherEdges: { shieldOf: async () => way } })
+  const { send } = await startEdge(t, {
+    ...site,
+    otherEdges: { shieldOf: async (...question) => (question[3] === 'cache' ? way : undefined) },
+  })
   const proxiesPassed = () => seen.map(({ headersDistinct }) => headersDistinct['cdn-loop']!.length)
   return { send, shield, seen, proxiesPassed }
 }
@@ -62,23 +71,58 @@ test('an edge that has seen a 404 does not take the copy of the shield', async t
   assert.equal((await send('/file')).status, 503)
 })
 
+for (const rules of [[], [{ path: '/*', ignoreReloads: true }]])
+  test(`the author of a change gets the new page from a shield that was not told, with ${rules.length} rules`, async t => {
+    let version = 0
+    const answer: RequestListener = ({ method, url }, to) => {
+      if (method === 'GET') to.writeHead(200, { 'cache-control': 'max-age=600' }).end(`${version}`)
+      else to.writeHead(303, { location: '/page' }).end(`${url} ${++version}`)
+    }
+    const { shield, send } = await shielded(t, answer, 'root', {}, rules)
+    await shield.send('/page')
+    for (const wanted of ['1', '2', '3']) {
+      await send('/edit', { method: 'POST' })
+      assert.equal((await send('/page')).text, wanted)
+      assert.deepEqual(await shield.send('/page').then(({ text, isHit }) => [text, isHit]), [wanted, true])
+    }
+  })
+
+test('a file without a lifetime comes from the shield once the origin has confirmed it', async t => {
+  const { send, shield, seen } = await shielded(t, ({ headers }, to) =>
+    to
+      .writeHead(headers['if-none-match'] ? 304 : 200, { etag: '"1"', 'content-type': 'image/png' })
+      .end('photo'),
+  )
+  await shield.send('/a.png')
+  assert.equal((await send('/a.png')).text, 'photo')
+  assert.deepEqual(
+    seen.map(({ headers }) => headers['if-none-match']),
+    [undefined, '"1"'],
+  )
+})
+
 test('an edge does not take a copy whose lifetime the shield has guessed', async t => {
   const fields = { 'last-modified': new Date(0).toUTCString() }
-  const answer: RequestListener = ({ headers }, to) => to.writeHead(200, fields).end(headers.customer)
+  const answer: RequestListener = ({ headers }, to) => to.writeHead(200, fields).end(headers.from)
   const { send, shield } = await shielded(t, answer, 'root', {
     heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
   })
-  await shield.send('/file', { headers: { customer: 'a' } })
-  assert.equal((await shield.send('/file', { headers: { customer: 'b' } })).text, 'a')
-  assert.equal((await send('/file', { headers: { customer: 'b' } })).text, 'b')
+  await shield.send('/file', { headers: { from: 'a' } })
+  assert.equal((await shield.send('/file', { headers: { from: 'b' } })).text, 'a')
+  assert.equal((await send('/file', { headers: { from: 'b' } })).text, 'b')
 })
 
-test('an edge takes only public copies from a shield of 0.9.0, and all copies from a later one', async t => {
+test('an edge takes only public copies from a shield that shares assets by their extension, and all from a stricter one', async t => {
   const { url: origin } = await startOrigin(t, (_, to) => to.end('own page'))
   const { url } = await startOrigin(t, (from, to) => {
     const control = from.url === '/public' ? 'public, max-age=60' : 'max-age=60'
     const how = from.url === '/miss' ? 'inxt; fwd=uri-miss; fwd-status=200; stored' : 'inxt; hit; ttl=50'
-    to.writeHead(200, { 'x-inxt-shield': 'root', 'cache-status': how, 'cache-control': control }).end('copy')
+    to.writeHead(200, {
+      'x-inxt-shield': 'root',
+      'x-inxt-credentials': 'private',
+      'cache-status': how,
+      'cache-control': control,
+    }).end('copy')
   })
   const way = createOrigin({ url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000 })
   t.after(() => way.close())

@@ -11,7 +11,8 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import { isPublic } from '../cache/credentials.ts'
+import { isMarkedPublic } from '../cache/credentials.ts'
+import { parseDirectives, secondsOf } from '../cache/parse-cache-control.ts'
 import { freshnessOf, noHeuristic } from '../cache/response-age.ts'
 import { isOffered } from '../cache/storable.ts'
 import { failed, originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
@@ -23,6 +24,7 @@ import {
   type EdgeRequest,
   emptyResponse,
   type Field,
+  fieldLines,
   fieldValue,
   hasField,
   type IngressRequest,
@@ -57,8 +59,8 @@ interface ShieldOptions extends Pick<Clock, 'now' | 'after'> {
 
 /** Time after which no further edge is asked for a copy. Each may wait for a connection to the origin. */
 const borrowMs = 8000
-/** A shield sends this field if its cache keeps the pages of users with cookies and API keys to themselves. */
-const carefulField: Field = ['x-inxt-credentials', 'private']
+/** A shield sends this field if it shares only what a stranger has got, or what the origin calls public. */
+const carefulField: Field = ['x-inxt-credentials', 'all']
 /** The interim status with which the shield accepts a relayed body. */
 export const processing = 102
 export const relayedMethods = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/
@@ -131,7 +133,8 @@ async function send(
 ): Promise<IngressResponse> {
   const { request } = context
   const use = useOf(context)
-  const visit = { ...context, request: withChanges(request, { target: request.proxied!.publicTarget }) }
+  const changes = { target: request.proxied!.publicTarget, fields: withAgeLimit(context, now()) }
+  const visit = { ...context, request: withChanges(request, changes) }
   const { root } = required(context, 'site')
   const sent = await originRequest(visit, { name, passesHost: true })
   const beganAt = now()
@@ -151,6 +154,15 @@ async function send(
   const response = responseFrom(request, outcome, shield.name)
   // It would describe the first request in every later hit.
   return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
+}
+
+/** Keeps the shield from answering with a copy from before a change of which it has not heard. */
+function withAgeLimit({ request: { fields }, changedAt }: RequestContext, now: number): readonly Field[] {
+  if (changedAt === undefined) return fields
+  const limitS = Math.floor((now - changedAt) / 1000)
+  const askedS = secondsOf(parseDirectives(fieldLines(fields, 'cache-control')), 'max-age') ?? limitS
+  // The first of two equal directives counts.
+  return [['Cache-Control', `max-age=${Math.min(limitS, askedS)}`], ...fields]
 }
 
 /** Returns the body as `unsent` if this edge may still answer by itself. */
@@ -209,7 +221,7 @@ function finalFailure(
   return failure && { failure, what: 'it did not answer the shield' }
 }
 
-/** Whether the shield took a response from its cache that has no stated lifetime, or may be another user's. */
+/** Whether the shield took a response from its cache that nobody has offered, or that may be another user's. */
 function mayBePersonal(
   { status, fields }: Pick<IngressResponse, 'status' | 'fields'>,
   request: IngressRequest,
@@ -218,8 +230,9 @@ function mayBePersonal(
   if (!/; (hit|collapsed|fwd-status=(304|5\d\d); stored)/.test(how)) return false
   const times = { requestedAt: request.receivedAt, receivedAt: request.receivedAt }
   const freshness = freshnessOf({ status, fields }, times, noHeuristic)
-  if (status < 500 && !isOffered({ status, fields, freshness }, request)) return true
-  return !hasField(fields, carefulField[0]) && !isPublic(request, fields, freshness)
+  const isConfirmed = how.includes('fwd-status=304')
+  if (status < 500 && !isConfirmed && !isOffered({ status, fields, freshness }, request)) return true
+  return fieldValue(fields, carefulField[0]) !== carefulField[1] && !isMarkedPublic(fields, freshness)
 }
 
 /**

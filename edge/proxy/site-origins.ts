@@ -121,7 +121,7 @@ export class SiteOrigins {
     const backoffMs = waitMs > 0 ? 0 : this.#options.backoffMs
     const options = { ...this.#options, ...shared, origin, passesHost, isUnhealthy, backoffMs }
     const steps = opened.flatMap(({ isClosed }) => (isClosed ? [bypassCacheIfClosed(isClosed)] : []))
-    steps.push(proxyCache(options))
+    steps.push(proxyCache({ ...options, onNotice: notice => otherEdges?.tell(this.#label, notice) }))
     const shield = settings?.shield
     if (shield && otherEdges) {
       const find = async (use: ShieldUse) =>

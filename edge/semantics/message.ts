@@ -118,6 +118,10 @@ export interface Proxied {
   readonly bypassesCache?: boolean
   /** Overrides the origin's cache lifetime. */
   readonly lifetimeS?: number | undefined
+  /** Whether `lifetimeS` applies only if the origin says nothing about caching. */
+  readonly isDefaultLifetime?: boolean
+  /** Set for a known user: the fields and the lifetime that the cache rule would give to a stranger's request. */
+  readonly forStrangers?: { readonly fields: readonly Field[]; readonly lifetimeS: number | undefined }
   readonly staleOnErrorMs?: number | undefined
 }
 

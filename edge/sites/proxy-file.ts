@@ -222,6 +222,7 @@ const cacheRule = fields({
   bypass: v.optional(v.boolean(), false),
   bypassCookies: v.optional(names, []),
   lifetime: v.optional(seconds),
+  defaultLifetime: v.optional(seconds),
   staleOnError: v.optional(seconds),
   ignoreReloads: v.optional(v.boolean(), false),
   ignoreQuery: v.optional(names, []),

@@ -1,4 +1,4 @@
-// What edges do together for sites with origins: purges and shields.
+// What edges do together for sites with origins: purges, notices and shields.
 
 import { Fault } from '../../base/fault.ts'
 import type { ShieldUse, WebServerOfEdge } from '../../edge/proxy/other-edges.ts'
@@ -15,12 +15,14 @@ import { ShieldClients } from './io/shield-clients.ts'
 import { connectToShield } from './io/shield-stream.ts'
 import { connectToWebServer, relayToWebServer } from './io/web-server-channel.ts'
 import { shareProxyService } from './io/worker-proxy.ts'
+import { PageNotices } from './page-notices.ts'
 import { Purges } from './purges.ts'
 import { ShieldChoice } from './shield-choice.ts'
 
 export function openProxyService(host: Host, homeOf: (label: string) => string | undefined): Service {
   const { peers, settings, meter, clock, stack } = host
   const purges = new Purges(host, exchangeJson(host, 'purges'))
+  const notices = new PageNotices(host, exchangeJson(host, 'notices'))
   const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), (...question) =>
     measureOrigin(host, ...question),
   )
@@ -49,6 +51,8 @@ export function openProxyService(host: Host, homeOf: (label: string) => string |
         pipeline = handler
       },
       onPurge: apply => purges.onPurge(apply),
+      onNotice: apply => notices.onNotice(apply),
+      tell: (label, notice) => notices.tell(label, notice),
       resume: saved => purges.resume(saved),
       checkWays: (...question) => choice.check(...question),
       sparesOf: (...question) => choice.sparesOf(...question),
@@ -60,6 +64,7 @@ export function openProxyService(host: Host, homeOf: (label: string) => string |
           peers,
           answering,
           purges,
+          notices,
           choice,
           chooseShield,
           connect,

@@ -9,6 +9,7 @@ import { createServer, type IncomingMessage, request, type Server, type ServerRe
 import type { AddressInfo, Socket } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { inxt } from '../harness/processes.ts'
 import { fetchSite, type Page } from '../harness/visitor.ts'
@@ -111,6 +112,18 @@ describe('a site with an origin', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.match(String(how(await query(edge, '/api/a?b'))), /fwd=uri-miss/)
     await write(`/api/* ${origin}/:splat 200`)
     await publish(data, site, 'pulled')
+  })
+
+  test('a change and a removal at one edge reach the cache of another', async () => {
+    const [first, other] = edges as [NetworkEdge, NetworkEdge]
+    for (const method of ['POST', 'DELETE']) {
+      const path = `/api/changed-by-${method}`
+      const isHit = async (): Promise<boolean> => /; hit/.test(String(how(await query(other, path))))
+      await eventually('the other edge has a copy', isHit)
+      const sending = request({ ...about(first, path), headers: about(other, path).headers, method }).end()
+      ;(await once(sending, 'response'))[0].resume()
+      await eventually('the other edge asks the origin again', async () => !(await isHit()))
+    }
   })
 
   test('events arrive at once, and a WebSocket works in both directions', async () => {

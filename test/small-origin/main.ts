@@ -142,7 +142,7 @@ describe('a small origin', () => {
   test('edge: a crowd with cookies takes one worker after a purge', async () => {
     await inxt('purge', 'django', '--all')
     const django = through('edge', 'django')
-    assert.equal((await differentPages(100, i => django('/news?seconds=6', { cookie: `_ga=${i}` }))).size, 1)
+    assert.equal((await differentPages(100, i => django('/news?seconds=6', { cookie: `sid=${i}` }))).size, 1)
   })
 
   test('edge: an expired address is used while the resolver pauses', async t => {

@@ -20,8 +20,10 @@ export class Origin {
   #answer({ url = '', method, headers }: IncomingMessage, response: ServerResponse): void {
     const cacheable = { 'cache-control': 'max-age=31536000' }
     const [folder, file] = [url.split('/').at(-2)!, this.files.get(url)]
-    if (url === '/account')
-      response.writeHead(200, cacheable).end(headers.cookie ?? headers['x-api-key'] ?? 'nobody')
+    const user = headers.cookie ?? headers['client-id'] ?? 'nobody'
+    if (url === '/account') response.writeHead(200, cacheable).end(user)
+    else if (url === '/avatar.png')
+      response.writeHead(200, { ...cacheable, 'content-type': 'image/png' }).end(user)
     else if (!url.startsWith('/files/'))
       response.setHeaders(new Headers(cacheable)).end(this.pages.get(headers.host ?? ''))
     else if (file === undefined) response.writeHead(503).end()

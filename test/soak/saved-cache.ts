@@ -105,14 +105,15 @@ class CachedFiles {
     throw new Violation(rule, `${edge} serves ${page.body.length} wrong bytes for ${path}: ${pageText(page)}`)
   }
 
-  /** The origin gives each user's page a lifetime, as it does with all responses. */
+  /** The origin gives each user's page and picture a lifetime, as it does with all responses. */
   async #requireOwnPages(edge: Host): Promise<void> {
-    for (const headers of [{ cookie: 'ann' }, { cookie: 'bob' }, {}, { 'x-api-key': 'cem' }, {}]) {
-      const { status, body } = await loadPage({ ...this.#request(edge, '/account'), headers })
-      const [user = 'nobody'] = Object.values(headers)
-      if (status === 200 && `${body}` !== user)
-        throw new Violation(rule, `${edge} gives the page of ${body} to ${user}`)
-    }
+    for (const path of ['/account', '/avatar.png'])
+      for (const headers of [{ cookie: 'sid=ann' }, { cookie: 'sid=bob' }, {}, { 'client-id': 'cem' }, {}]) {
+        const { status, body } = await loadPage({ ...this.#request(edge, path), headers })
+        const [user = 'nobody'] = Object.values(headers)
+        if (status === 200 && `${body}` !== user)
+          throw new Violation(rule, `${edge} gives ${path} of ${body} to ${user}`)
+      }
   }
 
   /** Resolves when every edge has written a record for each path. */
@@ -127,7 +128,7 @@ class CachedFiles {
       })
   }
 
-  /** An unsafe request invalidates only at the edge that forwards it. The purge makes that durable too. */
+  /** An unsafe request deletes the copy only at the edge that forwards it. The purge makes that durable too. */
   async #remove(edges: readonly Host[]): Promise<void> {
     const root = this.#root
     for (const edge of edges)

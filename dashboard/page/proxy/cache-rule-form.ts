@@ -8,7 +8,7 @@ export type WrittenRule = Readonly<Record<string, unknown>>
 type Values = Readonly<Record<string, string | undefined>>
 
 const switches = ['bypass', 'ignoreReloads'] as const
-const times = ['lifetime', 'staleOnError'] as const
+const times = ['lifetime', 'defaultLifetime', 'staleOnError'] as const
 const nameLists = ['bypassCookies', 'ignoreCookies', 'keyCookies', 'ignoreQuery', 'keyQuery'] as const
 const fields = ['path', ...switches, ...times, ...nameLists] as const
 export type RuleField = (typeof fields)[number]
@@ -56,6 +56,9 @@ export function effectsOf(rule: WrittenRule): string[] {
   const names = (field: RuleField): string => listOf(rule[field]).join(', ')
   return [
     time('lifetime') ? `Cached for ${time('lifetime')}.` : 'Cached as the origin says.',
+    !time('lifetime') &&
+      time('defaultLifetime') &&
+      `If it says nothing, cached for ${time('defaultLifetime')}.`,
     time('staleOnError') && `Replaces errors for ${time('staleOnError')} after it expires.`,
     rule['ignoreReloads'] === true && 'Reloads do not reach the origin.',
     names('bypassCookies') && `Not cached with the cookies ${names('bypassCookies')}.`,

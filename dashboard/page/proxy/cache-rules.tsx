@@ -142,6 +142,7 @@ function EditRule({ file, index }: { readonly file: RulesFile; readonly index?: 
           'Such as 30s, 5m, 2h or 7d. Private responses are never cached.',
           'As the origin says',
         )}
+        {field('Default lifetime', 'defaultLifetime', 'Applies only if the origin states none.')}
         {field(
           'Stale on errors',
           'staleOnError',
@@ -157,7 +158,7 @@ function EditRule({ file, index }: { readonly file: RulesFile; readonly index?: 
         <summary>Cookies and query parameters</summary>
         <div class="fields two">
           {field('Bypass with cookies', 'bypassCookies', 'Such as wordpress_logged_in_*')}
-          {field('Remove cookies', 'ignoreCookies', 'Such as _ga* _fbp')}
+          {field('Remove cookies', 'ignoreCookies', 'Such as consent theme_*')}
           {field('Vary by cookies', 'keyCookies', 'Each value is cached separately.')}
           {field('Remove parameters', 'ignoreQuery', 'Such as utm_* fbclid')}
           {field('Keep only parameters', 'keyQuery', 'Such as page sort')}

@@ -20,7 +20,13 @@ async function bench(t: TestContext) {
   const chooseShield = t.mock.fn(async () => undefined)
   const answering = () => host.peers.members().map(({ peer }) => peer)
   const noShield = { answering, chooseShield, choice: {} as never, connect: () => assert.fail() }
-  shareProxyService(group, { peers: host.peers, purges, ...noShield, connectWebServer: () => assert.fail() })
+  shareProxyService(group, {
+    notices: { tell() {} },
+    peers: host.peers,
+    purges,
+    ...noShield,
+    connectWebServer: () => assert.fail(),
+  })
   const { main, thread } = linkPair(t)
   group.add(main)
   const { settings, meter } = host

@@ -17,6 +17,7 @@ import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import type { OtherEdges, ShieldWay, WebServerOfEdge } from '../../../edge/proxy/other-edges.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { Host } from '../../host.ts'
+import type { PageNotices } from '../page-notices.ts'
 import type { PurgeLease, Purges } from '../purges.ts'
 import type { ShieldChoice } from '../shield-choice.ts'
 import { type ChosenShield, ShieldClients } from './shield-clients.ts'
@@ -26,6 +27,7 @@ type OriginQuestion = Parameters<OtherEdges['checkWays']>
 
 const epochTopic = topic<undefined, Epoch>('proxy.epoch')
 const leaseTopic = topic<undefined, PurgeLease>('proxy.lease')
+const noticeTopic = topic<Parameters<OtherEdges['tell']>>('proxy.notice')
 const shieldTopic = topic<ShieldQuestion, ChosenShield | undefined>('proxy.shield')
 const checkTopic = topic<OriginQuestion, ShieldWay | undefined>('proxy.check')
 const sparesTopic = topic<OriginQuestion, string[]>('proxy.spares')
@@ -42,6 +44,7 @@ interface MainParts {
   /** Returns the edges that may still answer as shields. */
   readonly answering: () => readonly PeerId[]
   readonly purges: Pick<Purges, 'lease'>
+  readonly notices: Pick<PageNotices, 'tell'>
   readonly chooseShield: (...question: ShieldQuestion) => Promise<ChosenShield | undefined>
   readonly choice: Pick<ShieldChoice, 'check' | 'sparesOf'>
   readonly connect: (peer: PeerId) => Promise<Duplex>
@@ -54,6 +57,7 @@ export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
   group.each(link => {
     link.handle(epochTopic, () => epoch)
     link.handle(leaseTopic, () => purges.lease())
+    link.handle(noticeTopic, told => parts.notices.tell(...told))
     link.handle(shieldTopic, question => chooseShield(...question))
     link.handle(checkTopic, question => parts.choice.check(...question))
     link.handle(sparesTopic, question => parts.choice.sparesOf(...question))
@@ -83,6 +87,7 @@ export async function openWorkerProxyService({
   stack.defer(() => shields.keepOnly([]))
   return {
     knowsPurges: leasedKnowledge(link, await link.call(epochTopic, undefined)),
+    tell: (...told) => link.send(noticeTopic, told),
     async shieldOf(...question) {
       const key = question.join(' ')
       if (direct.has(key)) return undefined

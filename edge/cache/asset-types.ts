@@ -1,0 +1,24 @@
+// Tells assets from pages and data by their media type. A type never makes a response public.
+
+import { memoized } from '../semantics/memoized.ts'
+import { type Field, fieldValue } from '../semantics/message.ts'
+
+/** `code`: style sheets, scripts, fonts and WebAssembly. `download`: also video and audio. */
+export type AssetKind = 'code' | 'picture' | 'download'
+
+const codeType =
+  /^(text\/css$|(text|application)\/(x-)?(java|ecma)script$|font\/|application\/(wasm$|(x-)?font-|vnd\.ms-fontobject$))/
+const downloadTypes = [
+  'pdf|postscript|msword|ogg|octet-stream|java-archive|(x-)?(g?zip|zstd)|x-(tar|bzip2|xz|[\\w-]+-compressed)',
+  'x-(apple-diskimage|iso9660-image|msdos-program)|vnd\\.(rar|android\\.|ms-(excel|powerpoint)|openxml|oasis\\.).*',
+]
+const downloadType = new RegExp(`^((video|audio)/|application/(${downloadTypes.join('|')})$)`)
+
+const kindOfType = memoized((value): AssetKind | false => {
+  const type = value.split(';', 1)[0]!.trim().toLowerCase()
+  if (codeType.test(type)) return 'code'
+  return type.startsWith('image/') ? 'picture' : downloadType.test(type) && 'download'
+})
+
+export const assetKindOf = (fields: readonly Field[]): AssetKind | false =>
+  kindOfType(fieldValue(fields, 'content-type') ?? '')

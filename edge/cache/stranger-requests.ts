@@ -1,0 +1,81 @@
+// Paces the requests that an edge sends without credentials, to learn whether an asset is public.
+//
+// Origins ban clients that are refused too often: fail2ban by default after five times in ten minutes. So these
+// requests go one at a time, and each refusal closes a part of the site for them.
+
+import type { Notes } from '../../base/io/threads/notes.ts'
+import type { Share } from '../../base/limits/fair-share.ts'
+import { dayMs } from '../../base/time-units.ts'
+import type { FallbackOptions } from './stale-fallback.ts'
+
+export interface StrangerOptions extends Pick<FallbackOptions, 'now' | 'after' | 'hints'> {
+  /** Has the count for the whole origin, because visitors can displace hints. */
+  readonly health: Notes
+  /** Admits one request of all threads. */
+  readonly probing: Share
+}
+
+/** For the whole origin, a first path segment, and a second one. The time counts from the last refusal. */
+const limits = [
+  { refusalsMax: 4, ms: 600_000 },
+  { refusalsMax: 2, ms: 3_600_000 },
+  { refusalsMax: 1, ms: dayMs },
+]
+const waitingMax = 256
+const pollMs = 20
+const folderCharactersMax = 100
+
+export class StrangerRequests {
+  readonly #options: StrangerOptions
+  readonly #waiting = new Set<string>()
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(options: StrangerOptions) {
+    this.#options = options
+  }
+
+  /** Calls `ask` in its turn, which returns the origin's status. Resolves to that, or to 0 if it was not called. */
+  async send(target: string, ask: () => Promise<number>): Promise<number> {
+    const waiting = this.#waiting
+    if (waiting.has(target) || waiting.size >= waitingMax || this.#isClosed(target)) return 0
+    waiting.add(target)
+    const status = this.#last.then(() => this.#sendAlone(target, ask)).finally(() => waiting.delete(target))
+    this.#last = status.catch(() => {})
+    return status
+  }
+
+  async #sendAlone(target: string, ask: () => Promise<number>): Promise<number> {
+    const { probing, after } = this.#options
+    while (!probing.acquire(1)) await new Promise<void>(resolve => after(pollMs, resolve))
+    try {
+      const status = this.#isClosed(target) ? 0 : await ask()
+      // A redirect usually leads to the form for signing in.
+      if (status > 300 && status < 500 && status !== 304) this.#noteRefusal(target)
+      return status
+    } finally {
+      probing.release(1)
+    }
+  }
+
+  #isClosed(target: string): boolean {
+    return this.#countsOf(target).some(({ refusals, refusalsMax }) => refusals >= refusalsMax)
+  }
+
+  #noteRefusal(target: string): void {
+    for (const { notes, name, refusals, ms } of this.#countsOf(target)) {
+      notes.set(name, refusals + 1)
+      notes.set(`${name} until`, this.#options.now() + ms)
+    }
+  }
+
+  #countsOf(target: string) {
+    const { health, hints, now } = this.#options
+    const segments = target.split('?', 1)[0]!.split('/', limits.length)
+    return limits.map((limit, depth) => {
+      const folder = segments.slice(1, depth + 1).join('/')
+      const name = `refused ${depth} ${folder.slice(0, folderCharactersMax)}`
+      const notes = depth === 0 ? health : hints
+      return { ...limit, notes, name, refusals: notes.get(`${name} until`) > now() ? notes.get(name) : 0 }
+    })
+  }
+}

@@ -1,0 +1,41 @@
+// Test fixture: an origin that serves files as nginx does, behind the cache.
+
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import { createTestCache, respond } from './testing-cache.ts'
+
+export interface TestFile {
+  readonly text: string
+  readonly tag?: string
+  readonly fields: readonly Field[]
+}
+
+export const week: Field = ['Cache-Control', 'max-age=604800']
+export const session = (user: string): Field => ['Cookie', `sid=${user}`]
+export const typed = (type: string): Field => ['Content-Type', type]
+
+/** `fileFor` returns a status to refuse the request. */
+export function fileServer(fileFor: (request: IngressRequest, user?: string) => TestFile | number) {
+  const sent: IngressResponse[] = []
+  const answer = (request: IngressRequest): IngressResponse => {
+    const file = fileFor(request, /sid=(\w+)/.exec(fieldValue(request.fields, 'cookie') ?? '')?.[1])
+    if (typeof file === 'number') return { ...respond('refused'), status: file }
+    const { text, tag = `"${text.slice(0, 20)}"` } = file
+    const fields: Field[] = [...file.fields, ['ETag', tag], ['Accept-Ranges', 'bytes']]
+    if (fieldValue(request.fields, 'if-none-match') === tag)
+      return { status: 304, fields, body: undefined, sizeBytes: undefined }
+    const [, start, last] = /^bytes=(\d+)-(\d*)$/.exec(fieldValue(request.fields, 'range') ?? '') ?? []
+    if (start === undefined) return respond(text, ...fields)
+    const end = Math.min(text.length, Number(last || text.length) + 1)
+    const range: Field = ['Content-Range', `bytes ${start}-${end - 1}/${text.length}`]
+    return { ...respond(text.slice(Number(start), end), ...fields, range), status: 206 }
+  }
+  const cache = createTestCache(request => sent[sent.push(answer(request)) - 1]!)
+  /** Also lets the work in the background finish. */
+  const visit = async (path: string, ...fields: Field[]) => {
+    const response = await cache.get(path, ...fields)
+    await nextTurn()
+    return { ...response, isHit: /; hit/.test(response.how!) }
+  }
+  return { ...cache, visit, statuses: () => sent.map(({ status }) => status) }
+}

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Peer } from '../host.ts'
+import { TestNetwork } from '../testing-host.ts'
+import { PageNotices } from './page-notices.ts'
+import { TestExchange } from './testing-exchange.ts'
+
+/** Of four edges, the site trusts the first three. The fourth believes that it is trusted too. */
+function bench() {
+  const network = new TestNetwork()
+  const exchange = new TestExchange()
+  const registered: Peer[] = []
+  const edges = [1, 2, 3, 4].map(number => {
+    const host = network.start(number, { peers: { registered: () => registered } })
+    registered.push(host.peers.members().at(-1)!)
+    const sites = { ...host.sites, registeredEdgesOf: () => registered.slice(0, Math.max(3, number)) }
+    const notices = new PageNotices({ ...host, sites }, exchange.of(host))
+    const applied: string[] = []
+    notices.onNotice((site, { kind, keys }) => applied.push(`${site} ${kind} ${keys}`))
+    const tell = (key: string, client = 'a') => notices.tell('shop', { kind: 'removed', keys: [key], client })
+    return { tell, applied, peer: host.peers.self }
+  })
+  return { network, exchange, edges }
+}
+
+test('a notice reaches the other trusted edges, and only they are believed', async () => {
+  const { network, edges } = bench()
+  edges[0]!.tell('/a')
+  edges[3]!.tell('/forged')
+  await network.pass(1000)
+  assert.deepEqual(
+    edges.map(({ applied }) => applied),
+    [[], ['shop removed /a'], ['shop removed /a'], []],
+  )
+})
+
+test('an edge that was cut off gets each notice once on its return', async () => {
+  const { network, exchange, edges } = bench()
+  exchange.cutOff.add(edges[1]!.peer)
+  for (let i = 0; i < 500; i++) edges[0]!.tell(`/${i % 250}`)
+  await network.pass(60_000)
+  assert.deepEqual([edges[1]!.applied.length, new Set(edges[2]!.applied).size], [0, 250])
+  exchange.cutOff.clear()
+  await network.pass(2000)
+  assert.equal(edges[1]!.applied.length, 250)
+})
+
+test('a flood of one client leaves room for the notices of others', async () => {
+  const { network, edges } = bench()
+  for (let i = 0; i < 20_000; i++) edges[0]!.tell(`/${i}`)
+  edges[0]!.tell('/page', 'b')
+  await network.pass(10_000)
+  assert.deepEqual([edges[1]!.applied.length, edges[1]!.applied.at(-1)], [1001, 'shop removed /page'])
+})

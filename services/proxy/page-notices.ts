@@ -1,0 +1,94 @@
+// Brings the notices about changed and withdrawn pages to the other trusted edges of their site.
+//
+// Each edge has a queue, of which one batch is on its way at a time. The queue of an edge that is away waits for its
+// return. Unlike a purge, a notice is not confirmed to anybody, so no visitor waits for it.
+
+import * as v from 'valibot'
+import { withoutFault } from '../../base/fault.ts'
+import { RateLimiter } from '../../base/limits/rate-limiter.ts'
+import type { Infer } from '../../base/schema.ts'
+import { type PageNotice, pageNotice } from '../../edge/cache/page-notices.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import type { Host } from '../host.ts'
+import type { Ask, OpenExchange } from './edge-exchange.ts'
+import { purgeCount } from './purge-counts.ts'
+
+const batchMax = 100
+const siteNotice = v.object({ ...pageNotice.entries, site: purgeCount.entries.site })
+const question = v.object({ notices: v.pipe(v.array(siteNotice), v.maxLength(batchMax)) })
+const answer = v.object({})
+
+type SiteNotice = Infer<typeof siteNotice>
+
+/** Pause between two batches, which keeps an edge below the rate limit of the exchange. */
+const batchMs = 20
+const retryMs = 500
+const queueMax = 10_000
+/** Longer addresses are rare, and would let few notices fill a batch and the memory. */
+const charactersMax = 8192
+/** Keeps one client from filling the queues. */
+const clientRate = { burst: 1000, perS: 20, clientsMax: 10_000 }
+
+export class PageNotices {
+  readonly #host: Host
+  readonly #ask: Ask<Infer<typeof question>, Infer<typeof answer>>
+  readonly #clients = new RateLimiter(clientRate)
+  /** An edge has a queue only while `#deliver` runs for it. The keys merge equal notices. */
+  readonly #queues = new Map<PeerId, Map<string, SiteNotice>>()
+  #apply: (label: string, notice: PageNotice) => void = () => {}
+  #isStopped = false
+
+  constructor(host: Host, openExchange: OpenExchange) {
+    this.#host = host
+    this.#ask = openExchange({ question, answer }, ({ notices }, from) => {
+      for (const notice of notices)
+        if (this.#edgesOf(notice.site).includes(from)) this.#apply(notice.site, notice)
+      return {}
+    })
+    host.stack.defer(() => void (this.#isStopped = true))
+  }
+
+  onNotice(apply: (label: string, notice: PageNotice) => void): void {
+    this.#apply = apply
+  }
+
+  tell(site: string, notice: PageNotice): void {
+    const { peers, clock, log } = this.#host
+    const edges = this.#edgesOf(site)
+    if (edges.length < 2 || !edges.includes(peers.self)) return
+    const id = `${site} ${notice.kind} ${notice.keys}`
+    if (id.length > charactersMax || !this.#clients.take(notice.client, clock.now())) return
+    for (const peer of edges) {
+      if (peer === peers.self) continue
+      const known = this.#queues.get(peer)
+      const queue = known ?? new Map<string, SiteNotice>()
+      // A missed change ends with the lifetime of the copy, but a missed withdrawal shows in a later outage.
+      if (queue.size < (notice.kind === 'removed' ? queueMax : queueMax / 2))
+        queue.set(id, { ...notice, site })
+      if (known !== undefined) continue
+      this.#queues.set(peer, queue)
+      this.#deliver(peer, queue).catch(err => log.error({ err }, 'sending notices failed because of a bug'))
+    }
+  }
+
+  async #deliver(peer: PeerId, queue: Map<string, SiteNotice>): Promise<void> {
+    const { peers, clock } = this.#host
+    const isIn = (edges: readonly { peer: PeerId }[]): boolean => edges.some(one => one.peer === peer)
+    try {
+      while (queue.size > 0 && !this.#isStopped && isIn(peers.registered())) {
+        const batch = [...queue.entries().take(batchMax)]
+        const notices = batch.map(([, notice]) => notice)
+        const isDelivered = isIn(peers.members()) && (await this.#ask(peer, { notices }).catch(withoutFault))
+        // An equal notice that arrived meanwhile is about a later change.
+        if (isDelivered) for (const [id, notice] of batch) if (queue.get(id) === notice) queue.delete(id)
+        await new Promise<void>(resolve => clock.after(isDelivered ? batchMs : retryMs, resolve))
+      }
+    } finally {
+      this.#queues.delete(peer)
+    }
+  }
+
+  #edgesOf(site: string): PeerId[] {
+    return this.#host.sites.registeredEdgesOf(site).map(({ peer }) => peer)
+  }
+}
