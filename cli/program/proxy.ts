@@ -54,10 +54,7 @@ export function addProxy(program: Command): void {
     .optionsGroup(withoutOrigin)
     .option('--url <origin>', 'change the server of the site, and keep its other settings')
     .option('--rules <file>', 'new _proxy.json; - is standard input')
-    .option(
-      '--cache-assets <lifetime>',
-      'add a cache rule for public images, styles, scripts and fonts, such as 1h',
-    )
+    .option('--cache-assets <lifetime>', 'add cache rules for public static files, such as 1h')
     .option('--error-page <file>', 'HTML page for visitors while the origin fails; "" removes it')
     .optionsGroup('Options:')
     .option(

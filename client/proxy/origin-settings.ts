@@ -29,7 +29,7 @@ export interface OriginChange {
   readonly url?: string | undefined
   /** Number of requests that each edge sends to the origin at once. `_proxy.json` loses its comments. */
   readonly concurrency?: number | 'automatic' | undefined
-  /** Lifetime, such as `1h`, of a rule for pictures, styles, scripts and fonts. `_proxy.json` loses its comments. */
+  /** Lifetime, such as `1h`, of the rules for static files. `_proxy.json` loses its comments. */
   readonly cacheAssets?: string | undefined
   readonly rules?: string | undefined
   /** HTML that visitors get while the origin fails. An empty text removes the page. */

@@ -17,7 +17,7 @@ test('only the own files of the start page are requested, and those without a li
     })
   assert.match(
     (await warningWith(''))!,
-    /for \/a\.css, \/b\.png, .* without cookies: inxt proxy shop --cache-assets 1h$/,
+    /for \/a\.css, \/b\.png, .* that are public: inxt proxy shop --cache-assets 1h$/,
   )
   assert.deepEqual(requested, ['/a.css', '/a.js', '/b.png?v=1'])
   controls['/a.css'] = 'max-age=1'
@@ -30,9 +30,11 @@ test('the rule for assets spares special paths, precedes the rule for all paths,
     { path: '/*', ignoreCookies: '_ga' },
   ]
   const cache = withAssetRule(withAssetRule(before, '5m'), '1h')
-  assert.equal(cache.length, 3)
+  assert.equal(cache.length, 6)
   const settings = new ProxySettings(parseProxyFile(JSON.stringify({ cache })).settings!)
   const ruleFor = (path: string) => settings.cacheRuleFor(path.split('/'))!
   assert.deepEqual([ruleFor('a/b/c.min.js').lifetime, ruleFor('c.png').ignoreCookies], [3600, ['_ga']])
+  for (const name of ['a.pdf', 'a.zip', 'a.mp4', 'a.mp3', 'a.wasm', 'IMG_1.JPG'])
+    assert.equal(ruleFor(name).lifetime, 3600, name)
   assert.deepEqual([ruleFor('private/c.png').bypass, ruleFor('page').lifetime], [true, undefined])
 })

@@ -1,4 +1,4 @@
-// Tells the owner that an origin's pictures, styles, scripts or fonts have no lifetime, and adds the rule for them.
+// Tells the owner that an origin's static files have no lifetime, and adds the rules for them.
 
 import type { PageVisit } from '../../base/pages/visit-page.ts'
 import { counted, listed } from '../../base/text/counted.ts'
@@ -6,11 +6,10 @@ import { assetExtensions, isAssetPath, lacksLifetime } from '../../edge/cache/as
 import { pageLinks, startTags } from '../site-checks/page-links.ts'
 
 const samplesMax = 3
-const assetPaths = assetExtensions.map(extension => `/*.${extension}`)
+export const assetPaths = assetExtensions.map(group => group.map(extension => `/*.${extension}`))
 
 const remedy = (site: string): string =>
-  'If the files are the same for all visitors, this command caches them for requests without cookies: ' +
-  `inxt proxy ${site} --cache-assets 1h`
+  `This command caches those that are public: inxt proxy ${site} --cache-assets 1h`
 
 /** Requests only what every browser loads with the start page. `visit` takes a path. */
 export async function assetWarning(
@@ -28,7 +27,7 @@ export async function assetWarning(
     if (status !== null && lacksLifetime({ status, fields })) lacking.push(pathname)
   }
   if (lacking.length === 0) return undefined
-  return `The origin states no lifetime for ${listed(lacking)}, so the edges do not cache such files. ${remedy(site)}`
+  return `The origin states no lifetime for ${listed(lacking)}, so the edges ask it at every request for such files. ${remedy(site)}`
 }
 
 function loadedUrls(html: string): string[] {
@@ -42,23 +41,26 @@ function loadedUrls(html: string): string[] {
 
 export function assetNote(site: string, requests: number, lastDay: string): string {
   return (
-    `${counted(requests, 'request')} for pictures, styles, scripts or fonts went to the origin, most recently on ` +
-    `${lastDay}, because it states no lifetime for them. Requests with cookies need Cache-Control from the origin, ` +
-    `or a rule with ignoreCookies. ${remedy(site)}`
+    `${counted(requests, 'request')} for static files went to the origin, most recently on ` +
+    `${lastDay}, because it states no lifetime for them. ${remedy(site)}`
   )
 }
 
 /** Takes the text of `_proxy.json`. */
-export const hasAssetRule = (rules: string): boolean => assetPaths.every(path => rules.includes(`"${path}"`))
+export const hasAssetRule = (rules: string): boolean =>
+  assetPaths.flat().every(path => rules.includes(`"${path}"`))
 
 type Rule = Readonly<Record<string, unknown>>
 
 /**
- * Only the first matching rule applies. So the new one comes after the rules for special paths, and before the one for
- * all paths, whose handling of cookies and queries it keeps.
+ * Only the first matching rule applies. So the new ones come after the rules for special paths, and before the one for
+ * all paths, whose handling of cookies and queries they keep.
  */
 export function withAssetRule(rules: readonly Rule[], lifetime: string): Rule[] {
-  const path = assetPaths
+  return assetPaths.reduce((before, path) => withRuleFor(path, before, lifetime), [...rules])
+}
+
+function withRuleFor(path: readonly string[], rules: readonly Rule[], lifetime: string): Rule[] {
   const earlier = rules.findIndex(rule => `${rule.path}` === `${path}`)
   if (earlier >= 0) return rules.with(earlier, { ...rules[earlier], lifetime })
   const general = rules.findIndex(rule => [rule.path].flat().includes('/*'))

@@ -20,6 +20,7 @@ import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { assetNote } from '../proxy/uncached-assets.ts'
 import { type CountryTraffic, trafficByCountry } from './country-traffic.ts'
 import { collectFigures, requireDays } from './edge-figures.ts'
+import { missNotes } from './miss-note.ts'
 import { type ResponseTimes, responseTimesOf } from './response-times.ts'
 
 export interface Traffic {
@@ -251,6 +252,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     ),
     missingEdges,
     notes: [
+      ...missNotes(sumsOf(all, 'miss ')),
       ...onAssets,
       ...placementNotes(all),
       ...needlessPlacementNotes(all),

@@ -109,6 +109,8 @@ export function matchPattern(pattern: Pattern, segments: readonly string[]): Cap
   const { before, star, after } = pattern
   const between = segments.length - before.length - after.length
   if (star === undefined ? between !== 0 : between < 0) return undefined
+  // Rules for file types have dozens of patterns such as '/*.jpg'.
+  if (star?.suffix && !segments.at(-1 - after.length)?.endsWith(star.suffix)) return undefined
   const later = before.length + between
   if (!literalsMatch(before, segments, 0) || !literalsMatch(after, segments, later)) return undefined
   const captures = new Map<string, string>()

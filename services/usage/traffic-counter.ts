@@ -3,8 +3,9 @@
 import { probePath } from '../../base/api/edge.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { maintenanceField } from '../../base/pages/page-failure.ts'
-import { isUncachedAsset } from '../../edge/cache/assets.ts'
+import { isAssetPath } from '../../edge/cache/assets.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
+import { missReasonOf } from '../../edge/cache/miss-reason.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { edgesMsOf, hungStatus, leftStatus } from '../../edge/request-log.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
@@ -61,7 +62,7 @@ export interface PageVisits {
 }
 
 /** `sent` has bytes, `slow` the ms of slow responses, and the others numbers of requests. */
-const kinds = ['results', 'path', 'missing', 'failed', 'sent', 'slow', 'clients'] as const
+const kinds = ['results', 'path', 'missing', 'failed', 'sent', 'slow', 'clients', 'miss'] as const
 type Counts = Readonly<Record<(typeof kinds)[number], Map<string, number>>>
 
 /** Paths have no query. Each request is in one of `worked`, `missing` (status 404) and `path`. */
@@ -157,7 +158,11 @@ export class TrafficCounter {
       if (status >= 500) sums.serverErrors++
       // RFC 9211: a cache that forwarded a request says `fwd`.
       else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++
-      else if (request !== undefined && isUncachedAsset(path, request, response)) sums.uncachedAssets++
+      else if (result !== 'function' && result !== 'file' && request?.method === 'GET') {
+        const reason = missReasonOf(request.fields, response)
+        this.#add(details.miss, reason)
+        if (reason === 'no-lifetime' && result !== 'bypass' && isAssetPath(path)) sums.uncachedAssets++
+      }
     }
     if (request?.method === 'GET' && mayBePage(response)) {
       const { pages } = details
@@ -316,6 +321,7 @@ const sizeOf = ({
   sent,
   slow,
   clients,
+  miss,
   pages,
 }: RequestDetails): number =>
   results.size +
@@ -326,4 +332,5 @@ const sizeOf = ({
   sent.size +
   slow.size +
   clients.size +
+  miss.size +
   pages.size

@@ -1,4 +1,4 @@
-// Counts the requests of each site by hour, status, cache result, path and referrer, in the units of
+// Counts the requests of each site by hour, status, cache result, reason for a miss, path and referrer, in the units of
 // services/usage/api/usage.ts.
 //
 // Visitors choose the paths, so only frequent ones are stored (frequent-keys.ts). An address that is used once, such
@@ -15,8 +15,8 @@ import { publicClientsMin, type RequestDetails } from './traffic-counter.ts'
 const rules: KeyRules = { requestsMin: 2, namesPerDoubling: 20, unnamedMax: 500, sharedMax: 100_000 }
 /** A host is no secret, and most referrers of a small site send one visitor. */
 const referrerRules: KeyRules = { ...rules, requestsMin: 1 }
-const pathKinds = ['path', 'missing', 'failed', 'sent', 'slow'] as const
-const plainKinds = [...pathKinds, 'referrer'] as const
+const requestKinds = ['path', 'missing', 'failed', 'sent', 'slow', 'miss'] as const
+const plainKinds = [...requestKinds, 'referrer'] as const
 const hourMs = 3_600_000
 
 /** `clients` are short hashes of anonymous clients, and `isKnown` marks a file or a start page. */
@@ -63,7 +63,7 @@ export class TrafficDetails {
     counts.errors += details.errors
     for (const [referrer, count] of details.pages.referrers)
       if (!this.#isOwnHost(site, referrer)) counts.referrer.add(referrer.replace(/^www\./, ''), count)
-    for (const kind of pathKinds) for (const [path, count] of details[kind]) counts[kind].add(path, count)
+    for (const kind of requestKinds) for (const [path, count] of details[kind]) counts[kind].add(path, count)
     for (const waits of details.waits.values())
       for (const [key, count] of waits) addCount(counts.waits, key, count)
     for (const [path, { requests, anonymousClients, isFile }] of details.worked) {
@@ -89,6 +89,7 @@ export class TrafficDetails {
         path: paths(),
         missing: paths(),
         failed: paths(),
+        miss: paths(),
         sent: new FrequentKeys(this.#byteSpace),
         slow: new FrequentKeys(this.#msSpace),
         waits: new Map(),

@@ -31,7 +31,7 @@ export interface EdgeGeography {
 }
 
 /** The details for smoke tests are in neither list, because they repeat the paths. */
-const plainUnits = /^(hour|hour-errors|status|result|referrer|wait|hour-wait) /
+const plainUnits = /^(hour|hour-errors|status|result|miss|referrer|wait|hour-wait) /
 const pathUnits = /^(path|missing|failed|sent|slow) /
 
 /** Any path may be a one-time or share link, so it is as secret as the request log. */
@@ -57,9 +57,9 @@ export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck
           ({ unit }) => plainUnits.test(unit) || (!hidesPaths && pathUnits.test(unit)),
         )
       : []
-    if (!query.details)
+    for (const prefix of query.details ? [] : ['referrer ', 'miss '])
       await runInSlices(
-        trafficDetails.readInSteps(days, [params.name], 'referrer ', ({ day, unit, amount }) => {
+        trafficDetails.readInSteps(days, [params.name], prefix, ({ day, unit, amount }) => {
           details.push({ day, service: 'traffic', unit, amount })
         }),
       )

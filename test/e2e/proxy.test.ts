@@ -275,6 +275,7 @@ describe('a site that is nothing but its origin', () => {
     assert.match(await twice('/img/logo.png'), /fwd=uri-miss/)
     const notes = async () => JSON.stringify(await json('stats', 'gallery'))
     await eventually('the note', async () => (await notes()).includes('inxt proxy gallery --cache-assets 1h'))
+    assert.match(await notes(), /commonest reason for cache misses .*: the origin states no lifetime/)
     await json('proxy', 'gallery', '--cache-assets', '1h')
     assert.match(await twice('/img/logo.png'), /; hit/)
     assert.match(await twice('/'), /fwd=uri-miss/)

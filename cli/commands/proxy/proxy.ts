@@ -117,11 +117,6 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const health = await readOriginHealth(request, { isNew: hasCheck || url !== undefined, hasCheck })
   if (options.json) return printJson({ ...published, health })
   printHealth(terminal, health)
-  if (cacheAssets !== undefined)
-    terminal.line(
-      '  The lifetime does not apply to requests with cookies, unless the rule ignores them. If the origin\n' +
-        '  neither reads nor sets cookies for these files, add "ignoreCookies": "*" to the rule in _proxy.json.',
-    )
   const undo = published.undoArgs ? ` To undo this: ${commandText(published.undoArgs, options)}` : ''
   terminal.line(`\n  The settings of ${name} are live.${undo}\n`)
 }

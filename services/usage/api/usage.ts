@@ -19,7 +19,7 @@ export const usageUnits = {
     checks: 'those of `requests` that have the User-Agent of a check of INXT; statistics leave them out',
     'check-bytes': 'their part of `bytes`',
     'cache-hits': 'responses that needed no other edge and no origin, except blocked ones',
-    'uncached-assets': 'pictures, styles, scripts and fonts that came from an origin without a lifetime',
+    'uncached-assets': 'requests for static files that went to an origin because it states no lifetime',
     functions: 'responses that functions of the site made',
     'function-ms': 'time until the responses of functions began',
     'distant-store-ms': 'time that calls of functions spent on the way to a distant store and back',
@@ -56,7 +56,8 @@ export const usageUnits = {
  * `result hit`, `referrer example.org`, `path /about`, and `missing /old` for a path with status 404. For smoke tests,
  * `public HOST/about` counts the GETs of a page that several anonymous visitors have got, and `seen HOST/about` those
  * of any other file or start page. `sent /about` has bytes, `failed /about` server errors, and `slow /about` the ms of
- * slow responses. `hour-wait 13:00 KEY` and `wait BR KEY` have the keys of waits.ts for an hour and a country.
+ * slow responses. `miss REASON` has the reasons of edge/cache/miss-reason.ts.
+ * `hour-wait 13:00 KEY` and `wait BR KEY` have the keys of waits.ts for an hour and a country.
  */
 export const detailDaysMax = 31
 
