@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, type Name, parseName } from '../../resolver/wire/name.ts'
 import { importComment, proxySiteFiles } from '../proxy/proxy-site.ts'
+import { assetPaths } from '../proxy/uncached-assets.ts'
 import { hostOf } from './guard-domain.ts'
 import { namesWithoutServer } from './provider-records.ts'
 
@@ -49,6 +50,9 @@ const webPorts = ['80', '443']
 const hashOf = (...words: string[]): string =>
   createHash('sha256').update(words.join(' ')).digest('hex').slice(0, 8)
 
+/** Cloudflare keeps static files for two hours, unless their origin says otherwise. */
+const cloudflareCaching = assetPaths.map(path => ({ path, defaultLifetime: '2h' }))
+
 /** The same zone and options give the same labels. Fault input/invalid. */
 export function planOriginSites(zone: ProxiedZone): OriginPlan {
   const { domain, token, sets, proxied, shown = [], scheme, ca, isEdge } = zone
@@ -85,11 +89,14 @@ export function planOriginSites(zone: ProxiedZone): OriginPlan {
   })
   const sites = [...Map.groupBy(served, ({ origins }) => origins.join()).values()].map(group => {
     const { origins } = group[0]!
-    const files = proxySiteFiles({
-      origin: origins[0]!,
-      ...(origins.length > 1 && { fallbacks: origins.slice(1), balance: true }),
-      ...(scheme === 'https' && { tlsName: 'visitor', ca }),
-    })
+    const files = proxySiteFiles(
+      {
+        origin: origins[0]!,
+        ...(origins.length > 1 && { fallbacks: origins.slice(1), balance: true }),
+        ...(scheme === 'https' && { tlsName: 'visitor', ca }),
+      },
+      cloudflareCaching,
+    )
     const names = group.map(({ name }) => name)
     const hash = hashOf(token, 'host', names.toSorted()[0]!)
     const label = `${domain.slice(0, 40)}-${hash}`.replace(/[^a-z0-9]+/g, '-').replace(/^-/, '')

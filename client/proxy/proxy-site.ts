@@ -43,13 +43,16 @@ export function requireOrigin(text: string): string {
 }
 
 /** Returns the text of each file by its name. Fault input/invalid. */
-export function proxySiteFiles({ origin, ...settings }: ProxySite): ReadonlyMap<string, string> {
+export function proxySiteFiles(
+  { origin, ...settings }: ProxySite,
+  cache: readonly object[] = [],
+): ReadonlyMap<string, string> {
   const url = requireOrigin(origin)
   // An origin reached over HTTPS assumes that all visitors use HTTPS, so its cookies would not reach HTTP visitors.
   const file = {
     httpsOnly: url.startsWith('https:') || undefined,
     origins: { [url]: settings },
-    cache: [],
+    cache,
     access: [],
   }
   const json = `${JSON.stringify(file, null, 2)}\n`
