@@ -69,6 +69,8 @@ const notPassed = new Set([
   // These are optional. A request with credentials shares only a response with `public` or `s-maxage`.
   'other-cookie',
   'other-authorization-must-revalidate',
+  // This is optional too. An unknown field that Vary does not name is a credential.
+  'vary-cache-key',
   // RFC 9111 §4.3.2: without Last-Modified the Date of the response counts, and it is later.
   'conditional-lm-fresh-no-lm',
   // RFC 9110 §9.3.3 allows a cache to reuse the response to a POST for later GETs. Hardly any origin expects it.
