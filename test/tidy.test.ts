@@ -51,6 +51,7 @@ const mayImport: Record<string, readonly string[]> = {
     'config',
     'content',
     'edge/cache/assets.ts',
+    'edge/cache/miss-reason.ts',
     'edge/cache/purge-request.ts',
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',

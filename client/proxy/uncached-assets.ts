@@ -27,7 +27,8 @@ export async function assetWarning(
     if (status !== null && lacksLifetime({ status, fields })) lacking.push(pathname)
   }
   if (lacking.length === 0) return undefined
-  return `The origin states no lifetime for ${listed(lacking)}, so the edges ask it at every request for such files. ${remedy(site)}`
+  const result = 'so every request for such a file reaches it'
+  return `The origin states no lifetime for ${listed(lacking)}, ${result}. ${remedy(site)}`
 }
 
 function loadedUrls(html: string): string[] {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { missReasonOf } from '../../edge/cache/miss-reason.ts'
-import type { Field } from '../../edge/semantics/message.ts'
 import { missNotes } from './miss-note.ts'
+
+type Field = readonly [name: string, value: string]
 
 const lifetime: Field = ['Cache-Control', 'max-age=60']
 const cookie: Field = ['Cookie', '_ga=1; sid=secret']

@@ -41,7 +41,7 @@ export function cacheableBytesOf(
   return isCacheable ? totalBytesOf(response) : undefined
 }
 
-/** Returns the complete response that a range from the first to the last byte amounts to, as video players request it. */
+/** Returns a range from the first to the last byte, as video players request it, as a complete response. */
 export function asComplete(response: IngressResponse): IngressResponse | undefined {
   const range = response.status === 206 ? contentRangeOf(response.fields) : undefined
   if (range === undefined || range.start > 0 || response.sizeBytes !== range.totalBytes) return undefined

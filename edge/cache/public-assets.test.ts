@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { eventually } from '../../base/io/eventually.ts'
 import { standInAddress } from '../../base/pages/own-requests.ts'
+import { fileServer, session, typed, week } from '../io/testing-file-server.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { type Field, hasField } from '../semantics/message.ts'
-import { fileServer, session, typed, week } from './testing-files.ts'
 
 const picture = (text: string) => ({ text, fields: [week, typed('image/png')] })
 const script = (text: string) => ({ text, fields: [week, typed('text/javascript')] })

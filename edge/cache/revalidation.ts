@@ -22,6 +22,10 @@ export function withoutConditions(fields: readonly Field[]): Field[] {
   return fields.filter(field => !isCondition(field[0]))
 }
 
+/** Whether a field is a condition that the cache evaluates for its client. */
+export const isValidatorField = ([name]: Field): boolean =>
+  isNamed(name, 'if-none-match') || isNamed(name, 'if-modified-since')
+
 /** §4.3.2: only the origin knows the current state that these conditions refer to. */
 export function requiresOrigin(request: readonly Field[]): boolean {
   return hasField(request, 'if-match') || hasField(request, 'if-unmodified-since')

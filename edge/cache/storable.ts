@@ -1,8 +1,8 @@
 // Decides whether a shared cache may store a response (RFC 9111 §3).
 //
-// The edge cannot know how an origin recognises its users. So it stores only what a stranger has got, or what the origin
-// calls public. It serves that without asking only if the origin or the owner has offered it for such use. The RFC allows
-// more (§4.2.2, §7.3).
+// The edge cannot know how an origin recognises its users. So it stores only what a stranger has got, or what the
+// origin calls public. It serves that without asking only if the origin or the owner has offered it for such use. The
+// RFC allows more (§4.2.2, §7.3).
 
 import { type Field, fieldLines, hasField, type IngressRequest } from '../semantics/message.ts'
 import { assetKindOf } from './asset-types.ts'
@@ -56,8 +56,8 @@ export function storable(exchange: Exchange): boolean {
 }
 
 /**
- * Whether a stranger has got a file that can be kept for revalidation. Frameworks give every page and every answer of an
- * API an ETag, but no Last-Modified. A date alone would not do: an origin also confirms it for any older file.
+ * Whether a stranger has got a file that can be kept for revalidation. Frameworks give every page and all data an ETag,
+ * but no Last-Modified. A date alone would not do: an origin also confirms it for any older file.
  */
 export function isTaggedFile(exchange: Exchange): boolean {
   const { status, fields } = exchange.response

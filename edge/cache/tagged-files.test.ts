@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fileServer, session, typed } from '../io/testing-file-server.ts'
 import { type Field, hasField } from '../semantics/message.ts'
-import { fileServer, session, typed } from './testing-files.ts'
 
 const modified: Field = ['Last-Modified', new Date(0).toUTCString()]
 

@@ -6,7 +6,8 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { controlOf } from '../cache/cdn-cache-control.ts'
-import { asStranger, hasCredentials, isMarkedPublic } from '../cache/credentials.ts'
+import { confirmCopy } from '../cache/confirm-copy.ts'
+import { hasCredentials, isMarkedPublic } from '../cache/credentials.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
 import {
@@ -17,7 +18,7 @@ import {
   type SiteCache,
 } from '../cache/page-notices.ts'
 import { asComplete, cacheableBytesOf } from '../cache/partial-responses.ts'
-import { type AssetRequest, PublicAssets, type PublicAssetsOptions } from '../cache/public-assets.ts'
+import { PublicAssets, type PublicAssetsOptions } from '../cache/public-assets.ts'
 import {
   type CoalescerOptions,
   type FetchFromOrigin,
@@ -33,17 +34,18 @@ import {
   withCacheStatus,
 } from '../cache/response-from-cache.ts'
 import {
+  isValidatorField,
   requiresOrigin,
   sameRepresentation,
-  tagConditionFor,
   updatedFields,
   withDate,
 } from '../cache/revalidation.ts'
 import { type SliceCache, SlicedFile } from '../cache/sliced-file.ts'
-import { forbidsStoring, hasStatedLifetime, isCookie, isOffered } from '../cache/storable.ts'
+import { forbidsStoring, isCookie, isOffered } from '../cache/storable.ts'
 import { fileBytesMin } from '../cache/store/body-files.ts'
 import { BodyGoneFault } from '../cache/store/stored-body.ts'
 import type { Readable, Stored } from '../cache/stored-response.ts'
+import { type CacheRead, readForUser } from '../cache/user-reads.ts'
 import { type PageKeys, WithdrawnPages } from '../cache/withdrawn-pages.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
@@ -53,11 +55,9 @@ import { discard, noBody } from '../semantics/body.ts'
 import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
 import {
   type Answer,
-  fieldValue,
   hasField,
   type IngressRequest,
   type IngressResponse,
-  isNamed,
   withChanges,
 } from '../semantics/message.ts'
 
@@ -94,134 +94,61 @@ interface Cache extends CacheOptions, SliceCache {
 }
 
 /** One request on its way through the cache. */
-class CacheRequest {
+class CacheRequest implements CacheRead {
   readonly #cache: Cache
   readonly #context: RequestContext
-  readonly #request: IngressRequest
+  readonly request: IngressRequest
   readonly #nextStep: Next
   readonly #address: CacheAddress
-  readonly #key: string
+  readonly key: string
 
   constructor(cache: Cache, context: RequestContext, next: Next) {
     this.#cache = cache
     this.#context = context
-    this.#request = context.request
+    this.request = context.request
     this.#nextStep = next
     this.#address = addressOf(context, cache.origin)
-    this.#key = `${this.#address.origins} ${this.#address.path}`
+    this.key = `${this.#address.origins} ${this.#address.path}`
   }
 
   answer(): Answer {
-    const { method, fields, proxied } = this.#request
+    const { method, fields, proxied } = this.request
     if (method !== 'GET' && method !== 'HEAD') return this.#otherMethod()
     // The body of such a GET may change the response but is not part of the key. Requests in a loop are not cached
     // either.
-    const odd = hasField(fields, 'upgrade') || announcesContent(this.#request) === true
+    const odd = hasField(fields, 'upgrade') || announcesContent(this.request) === true
     if (odd || loops(fields, this.#cache.name)) return this.#bypass('bypass', this.#nextStep)
     if (proxied?.bypassesCache || requiresOrigin(fields)) return this.#bypass('bypass')
-    const restored = this.#cache.store.whenRestored(this.#key, restoreMs.beforeOrigin)
+    const restored = this.#cache.store.whenRestored(this.key, restoreMs.beforeOrigin)
     return restored === undefined ? this.#read() : restored.then(() => this.#readWhileRestoring())
   }
 
   #read(): Answer {
-    const { store, assets } = this.#cache
-    const request = this.#request
-    const stored = store.find(this.#key, request.fields)
-    if (stored !== undefined || !hasCredentials(request.fields))
-      return request.method === 'GET' ? this.#get(stored) : this.#head()
-    const found = assets.find(this.#key, request)
-    return found === undefined ? this.#readAsUser() : this.#readCopy(found.copy, found.stranger)
+    const { fields } = this.request
+    const stored = this.#cache.store.find(this.key, fields)
+    return stored === undefined && hasCredentials(fields)
+      ? readForUser(this.#cache, this)
+      : this.readOwn(stored)
   }
 
-  /** The response may show that users can have the copy of strangers. */
-  #readAsUser(): Answer {
-    if (this.#request.method !== 'GET') return this.#head()
-    return andThen(this.#get(undefined), response => this.#cache.assets.examine(this.#asset(), response))
+  readOwn(stored?: Stored): Answer {
+    return this.request.method === 'GET' ? this.#get(stored) : this.#head()
   }
 
-  /** Gives a known user the copy of strangers. */
-  #readCopy(copy: Stored, stranger: IngressRequest): Answer {
-    const { assets, coalescer, now } = this.#cache
-    if (useOf(copy.freshness, stranger.fields, now()) === 'validate') {
-      const isWhole = copy.key === this.#key
-      const stale = isWhole ? coalescer.fallback.atOnce(this.#key, stranger) : undefined
-      if (stale !== undefined) return this.#fromStored(stale, { fwd: 'stale', fwdStatus: 504, stored: true })
-      const isPlain = this.#request.method === 'GET' && !wantsOnlyCached(stranger.fields)
-      return isWhole && isPlain ? this.#confirm(copy, stranger) : this.#readAsUser()
-    }
-    // A missing slice is fetched from the origin, which may have closed the file to strangers, or begin a session.
-    return andThen(this.#of(stranger).answer(), response => {
-      const { status, fields } = response
-      if ((status < 300 || status === 304 || status === 416) && !fields.some(isCookie)) return response
-      discard(response.body)
-      if (!isError(status)) assets.notePersonal(copy)
-      return this.#readAsUser()
-    })
-  }
-
-  /** Serves `copy` if the origin confirms its tag for this very request. `owner` is a request that the copy matches. */
-  async #confirm(copy: Stored, owner: IngressRequest): Promise<IngressResponse> {
-    const { store, assets, coalescer, meter } = this.#cache
-    const request = this.#request
-    const isUser = owner !== request
-    const condition = copy.freshness.isChanged ? undefined : tagConditionFor(copy.fields)
-    const fields = condition && [...request.fields.filter(([name]) => !isValidator(name)), ...condition]
-    meter.count('cache.misses')
-    const response = await this.#fetchOrigin({ fields: fields ?? request.fields, body: noBody })
-    const { status } = response
-    const isConfirmed = status === 304 && condition !== undefined
-    const stored = isConfirmed ? copy : isError(status) && coalescer.fallback.insteadOfError(this.#key, owner)
-    if (stored) {
-      discard(response.body)
-      if (isConfirmed && isUser && hasStatedLifetime(copy.freshness)) assets.renew(this.#asset())
-      const cookies = isConfirmed ? response.fields.filter(isCookie) : []
-      return this.#fromOutcome({ kind: 'stored', stored, status, cookies }, 'stale')
-    }
-    const isReplaced = status < 300 && fieldValue(response.fields, 'etag') !== fieldValue(copy.fields, 'etag')
-    if (isReplaced && !isUser) store.invalidate(this.#key)
-    return this.#withStatus(isUser ? assets.examine(this.#asset(), response) : response, 'stale')
-  }
-
-  #of(request: IngressRequest): CacheRequest {
+  of(request: IngressRequest): CacheRequest {
     return new CacheRequest(this.#cache, { ...this.#context, request }, this.#nextStep)
-  }
-
-  #asset(): AssetRequest {
-    const request = this.#request
-    const fetchAsStranger: AssetRequest['fetchAsStranger'] = slicedBytes => {
-      const changes = { trace: undefined, interim: () => {} }
-      return this.#of(withChanges(asStranger(request), changes, new Canceller())).#refresh(slicedBytes)
-    }
-    return { key: this.#key, request, fetchAsStranger }
-  }
-
-  /** Returns the origin's status, or 0 if another request has asked it. */
-  async #refresh(slicedBytes = 0): Promise<number> {
-    const { store, coalescer, sliceBytes } = this.#cache
-    const request = this.#request
-    let status = 0
-    const fetchOrigin: FetchFromOrigin = async (...args) => {
-      const response = await this.#fetchOrigin(...args)
-      status = response.status
-      return response
-    }
-    const seen = store.find(this.#key, request.fields)
-    if (seen === undefined && slicedBytes > sliceBytes)
-      await new SlicedFile(this.#cache, this.#key, request, fetchOrigin).refreshFirst()
-    else await coalescer.refresh(this.#key, request, fetchOrigin, seen)
-    return status
   }
 
   /** Asks the origin if the saved response is late. That response is still served if the origin fails or hangs. */
   async #readWhileRestoring(): Promise<IngressResponse> {
     const { store } = this.#cache
-    const restored = store.whenRestored(this.#key, restoreMs.besideOrigin)
+    const restored = store.whenRestored(this.key, restoreMs.besideOrigin)
     const answer = Promise.resolve(this.#read())
     if (restored === undefined) return answer
     const first = await Promise.race([answer, restored.then(() => undefined)])
     if (first !== undefined && !isError(first.status)) return first
     await restored
-    if (store.find(this.#key, this.#request.fields) === undefined) return answer
+    if (store.find(this.key, this.request.fields) === undefined) return answer
     discardLater(answer)
     return this.#read()
   }
@@ -229,12 +156,12 @@ class CacheRequest {
   /** Forwards a GET or HEAD, whose response may end the stored copies. */
   #forward(context: RequestContext): Answer {
     const { store, withdrawn } = this.#cache
-    const keys: PageKeys = [this.#key, `${this.#otherOrigins()} ${this.#address.path}`]
+    const keys: PageKeys = [this.key, `${this.#otherOrigins()} ${this.#address.path}`]
     const before = store.withdrawals
     // The shield may not know of the withdrawal, and would hand back its own copy.
     const avoidsShield =
-      context.isShared && withdrawn.withdrawnAt(this.#key) > 0 && store.copiesOf(this.#key).length === 0
-    const changed = context.isShared ? changedAt(this.#cache, this.#key) : 0
+      context.isShared && withdrawn.withdrawnAt(this.key) > 0 && store.copiesOf(this.key).length === 0
+    const changed = context.isShared ? changedAt(this.#cache, this.key) : 0
     const sent = changed > 0 ? { ...context, changedAt: changed } : context
     return andThen(
       this.#nextStep(avoidsShield ? { ...sent, isShared: false } : sent),
@@ -245,7 +172,7 @@ class CacheRequest {
 
   /** Returns the `origins` of the address for the other of HTTP and HTTPS, at its usual port. */
   #otherOrigins(): string {
-    const { secure, proxied } = this.#request
+    const { secure, proxied } = this.request
     const { host } = required(this.#context, 'authority')
     return `${secure ? 'http://' : 'https://'}${host} ${this.#cache.origin.name} ${proxied?.alias ?? ''}`
   }
@@ -254,30 +181,28 @@ class CacheRequest {
     return context => this.#forward(context)
   }
 
-  get #fetchOrigin(): FetchFromOrigin {
+  get fetchOrigin(): FetchFromOrigin {
     return (changes, isShared = false, cancellation) => {
-      const request = withChanges(this.#request, changes, cancellation)
+      const request = withChanges(this.request, changes, cancellation)
       return Promise.resolve(this.#forward({ ...this.#context, request, isShared }))
     }
   }
 
   #get(stored: Stored | undefined): Answer {
     const { store, coalescer, meter, now, onBug } = this.#cache
-    const { fields } = this.#request
+    const { fields } = this.request
     const use = stored && useOf(stored.freshness, fields, now())
     if (use === 'fresh' || use === 'stale') {
       meter.count('cache.hits')
       if (use === 'stale')
-        void coalescer.refresh(this.#key, this.#request, this.#fetchOrigin, stored).catch(onBug)
+        void coalescer.refresh(this.key, this.request, this.fetchOrigin, stored).catch(onBug)
       return this.#fromStored(stored!, { hit: true })
     }
     if (wantsOnlyCached(fields)) return notCached()
     // A range of a large file must not wait for all bytes before it, if the file has changed.
     if (hasField(fields, 'range') && (stored?.body.sizeBytes ?? fileBytesMin) >= fileBytesMin)
-      return stored && !isOffered(stored, this.#request)
-        ? this.#confirm(stored, this.#request)
-        : this.#getPart(stored)
-    if (stored !== undefined || !SlicedFile.isKnown(store, this.#key, this.#request))
+      return stored && !isOffered(stored, this.request) ? this.#confirmPart(stored) : this.#getPart(stored)
+    if (stored !== undefined || !SlicedFile.isKnown(store, this.key, this.request))
       return this.#fetchWhole(stored)
     return this.#fromSlices().then(response => response ?? this.#fetchWhole(stored))
   }
@@ -286,45 +211,52 @@ class CacheRequest {
   #fetchWhole(stale: Stored | undefined): Answer {
     const isStale = stale !== undefined
     const { store, coalescer, meter } = this.#cache
-    const hasCondition = isConditional(this.#request)
-    const isPrivate = !hasCondition && coalescer.isPrivate(this.#request)
-    const isAlone = !isStale && (isPrivate || coalescer.isUnshared(this.#key, this.#request))
+    const hasCondition = this.request.fields.some(isValidatorField)
+    const isPrivate = !hasCondition && coalescer.isPrivate(this.request)
+    const isAlone = !isStale && (isPrivate || coalescer.isUnshared(this.key, this.request))
     if (isAlone && hasCondition) return this.#bypass('bypass')
     meter.count('cache.misses')
-    const fwd = isStale ? 'stale' : store.has(this.#key) ? 'vary-miss' : 'uri-miss'
+    const fwd = isStale ? 'stale' : store.has(this.key) ? 'vary-miss' : 'uri-miss'
     if (!isAlone)
       return coalescer
-        .fetch(this.#key, this.#request, this.#fetchOrigin, stale)
-        .then(outcome => this.#fromOutcome(outcome, fwd))
+        .fetch(this.key, this.request, this.fetchOrigin, stale)
+        .then(outcome => this.fromOutcome(outcome, fwd))
     // The request is forwarded unchanged: it has no condition, and no body unless HTTP/2 hides one.
-    const evaluate = coalescer.beginAlone(this.#key, this.#request)
+    const evaluate = coalescer.beginAlone(this.key, this.request)
     const answer =
-      this.#request.body === noBody ? this.#forward(this.#context) : this.#fetchOrigin({ body: noBody })
-    return andThen(answer, response => this.#fromOutcome(evaluate(response), fwd))
+      this.request.body === noBody ? this.#forward(this.#context) : this.fetchOrigin({ body: noBody })
+    return andThen(answer, response => this.fromOutcome(evaluate(response), fwd))
   }
 
-  #fromOutcome(outcome: Outcome, fwd: Fwd): Answer {
+  fromOutcome(outcome: Outcome, fwd: Fwd): Answer {
     if (outcome.kind === 'passed') return this.#withStatus(outcome.response, fwd)
     const { status: fwdStatus, collapsed = false } = outcome
     const answer = this.#fromStored(outcome.stored, { fwd, fwdStatus, stored: true, collapsed })
     return andThen(answer, response => ({ ...response, fields: [...response.fields, ...outcome.cookies] }))
   }
 
+  /** A range of a file without a lifetime. */
+  async #confirmPart(copy: Stored): Promise<IngressResponse> {
+    const outcome = await confirmCopy(this.#cache, this, copy, this.request)
+    if (outcome.kind === 'passed' && outcome.response.status < 300) this.#cache.store.invalidate(this.key)
+    return this.fromOutcome(outcome, 'stale')
+  }
+
   /** A range that no slice answers at once is forwarded as it is. Its response says what is worth fetching. */
   async #getPart(stale: Stored | undefined): Promise<IngressResponse> {
     const { coalescer, now, onBug } = this.#cache
-    const request = this.#request
+    const request = this.request
     const sliced = await this.#fromSlices()
     if (sliced !== undefined) return sliced
     const requestedAt = now()
-    const isShared = !coalescer.isUnshared(this.#key, request)
-    const evaluate = coalescer.beginAlone(this.#key, request)
+    const isShared = !coalescer.isUnshared(this.key, request)
+    const evaluate = coalescer.beginAlone(this.key, request)
     this.#cache.meter.count('cache.bypassed')
     const received = await this.#unlessLate(stale, context => this.#forward({ ...context, isShared }))
     if (received === undefined) return this.#fetchWhole(stale)
     const response = this.#withStatus(received, 'partial')
     const standIn = isError(response.status)
-      ? coalescer.fallback.insteadOfError(this.#key, request)
+      ? coalescer.fallback.insteadOfError(this.key, request)
       : undefined
     if (standIn !== undefined) {
       discard(response.body)
@@ -336,16 +268,16 @@ class CacheRequest {
       // A file without a lifetime is kept only if a visitor requests all of it.
       const whole = asComplete(received)
       const outcome = whole && evaluate(whole)
-      return outcome?.kind === 'stored' ? this.#fromOutcome(outcome, 'partial') : response
+      return outcome?.kind === 'stored' ? this.fromOutcome(outcome, 'partial') : response
     }
     const continued = this.#slices().continue(response)
     if (continued === undefined)
-      void coalescer.complete(this.#key, request, bytes, this.#fetchOrigin).catch(onBug)
+      void coalescer.complete(this.key, request, bytes, this.fetchOrigin).catch(onBug)
     return continued ?? response
   }
 
   #slices(): SlicedFile {
-    return new SlicedFile(this.#cache, this.#key, this.#request, this.#fetchOrigin)
+    return new SlicedFile(this.#cache, this.key, this.request, this.fetchOrigin)
   }
 
   async #fromSlices(): Promise<IngressResponse | undefined> {
@@ -358,15 +290,15 @@ class CacheRequest {
   /** §4.3.5: a stored GET answers HEAD. The response to a forwarded one refreshes or invalidates the stored one. */
   async #head(): Promise<IngressResponse> {
     const { store, meter, now, heuristic, sharesCookies } = this.#cache
-    const request = this.#request
-    const stored = store.find(this.#key, request.fields)
+    const request = this.request
+    const stored = store.find(this.key, request.fields)
     if (stored && useOf(stored.freshness, request.fields, now()) === 'fresh') {
       meter.count('cache.hits')
       return this.#fromStored(stored, { hit: true })
     }
     if (wantsOnlyCached(request.fields)) return notCached()
     const requestedAt = now()
-    const flight = store.beginAlone(this.#key)
+    const flight = store.beginAlone(this.key)
     const response = await this.#unlessLate(stored, this.#next)
     if (response === undefined) return this.#staleHead()
     const { fields, sizeBytes, status } = response
@@ -375,7 +307,7 @@ class CacheRequest {
       stored?.status === 200 &&
       status === 200 &&
       !forbidsStoring(controlOf(fields)) &&
-      store.find(this.#key, request.fields)?.version === stored.version
+      store.find(this.key, request.fields)?.version === stored.version
     ) {
       if (sameRepresentation(stored.fields, stored.body.sizeBytes, fields, sizeBytes)) {
         const receivedAt = now()
@@ -384,20 +316,20 @@ class CacheRequest {
         const freshness = freshnessOf(updated, { requestedAt, receivedAt }, heuristic)
         const renewed = { ...updated, freshness, isPublic: isMarkedPublic(updated.fields, freshness) }
         if (renewed.isPublic || !hasCredentials(request.fields, stored.names)) flight.renew(renewed)
-      } else store.invalidate(this.#key)
+      } else store.invalidate(this.key)
     }
     return this.#withStatus(response, 'method')
   }
 
   #staleHead(): Answer {
-    const stored = this.#cache.store.find(this.#key, this.#request.fields)
+    const stored = this.#cache.store.find(this.key, this.request.fields)
     return stored ? this.#fromStored(stored, { fwd: 'stale', fwdStatus: 504, stored: true }) : this.#head()
   }
 
   /** Forwards a request whose response is not stored. Cancels it and returns undefined if `stale` should be served. */
   async #unlessLate(stale: Stored | undefined, forward: Next): Promise<IngressResponse | undefined> {
     const { fallback } = this.#cache.coalescer
-    const request = this.#request
+    const request = this.request
     const cancellation = cancellationOf(request)
     const canceller = new Canceller()
     if (stale === undefined || !fallback.replacesDelay(stale, request) || cancellation.reason !== undefined)
@@ -406,7 +338,7 @@ class CacheRequest {
     const answer = Promise.resolve(
       forward({ ...this.#context, request: withChanges(request, {}, canceller) }),
     )
-    if ((await fallback.insteadOf(answer, this.#key, request)) === undefined) return answer
+    if ((await fallback.insteadOf(answer, this.key, request)) === undefined) return answer
     canceller.cancel(new Error('A stale response was served.'))
     discardLater(answer)
     return undefined
@@ -415,9 +347,9 @@ class CacheRequest {
   async #otherMethod(): Promise<IngressResponse> {
     const { origins, path } = this.#address
     const response = await this.#bypass('method', this.#nextStep)
-    if (isSafe(this.#request.method)) return response
+    if (isSafe(this.request.method)) return response
     const { store, coalescer, tell, now } = this.#cache
-    const request = this.#request
+    const request = this.request
     const paths = invalidated(origins.split(' '), path, request, response)
     const keys = paths.flatMap(gone => [`${origins} ${gone}`, `${this.#otherOrigins()} ${gone}`])
     for (const key of keys) store.invalidate(key)
@@ -436,7 +368,7 @@ class CacheRequest {
   #fromStored(stored: Readable, how: CacheOutcome): Answer {
     const { name, now } = this.#cache
     try {
-      return responseFromStored(stored, this.#request, { name, how, now: now() })
+      return responseFromStored(stored, this.request, { name, how, now: now() })
     } catch (error) {
       // Other threads have evicted it and reused its memory since the look-up.
       if (error instanceof BodyGoneFault) return this.answer()
@@ -470,11 +402,6 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   const origins = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name} ${alias}`
   return { origins, path: pathOf(context.request.target) ?? '*' }
 }
-
-const isValidator = (name: string): boolean =>
-  isNamed(name, 'if-none-match') || isNamed(name, 'if-modified-since')
-
-const isConditional = ({ fields }: IngressRequest): boolean => fields.some(([name]) => isValidator(name))
 
 /** §5.2.1.7 */
 function notCached(): IngressResponse {

@@ -72,7 +72,7 @@ test('an edge that has seen a 404 does not take the copy of the shield', async t
 })
 
 for (const rules of [[], [{ path: '/*', ignoreReloads: true }]])
-  test(`the author of a change gets the new page from a shield that was not told, with ${rules.length} rules`, async t => {
+  test(`an author gets the new page from a shield that was not told, with ${rules.length} rules`, async t => {
     let version = 0
     const answer: RequestListener = ({ method, url }, to) => {
       if (method === 'GET') to.writeHead(200, { 'cache-control': 'max-age=600' }).end(`${version}`)
@@ -112,7 +112,7 @@ test('an edge does not take a copy whose lifetime the shield has guessed', async
   assert.equal((await send('/file', { headers: { from: 'b' } })).text, 'b')
 })
 
-test('an edge takes only public copies from a shield that shares assets by their extension, and all from a stricter one', async t => {
+test('an edge takes only public copies from a laxer shield, and all copies from a strict one', async t => {
   const { url: origin } = await startOrigin(t, (_, to) => to.end('own page'))
   const { url } = await startOrigin(t, (from, to) => {
     const control = from.url === '/public' ? 'public, max-age=60' : 'max-age=60'

@@ -1,8 +1,7 @@
 // Test fixture: an origin that serves files as nginx does, behind the cache.
 
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { createTestCache, respond } from '../cache/testing-cache.ts'
 import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
-import { createTestCache, respond } from './testing-cache.ts'
 
 export interface TestFile {
   readonly text: string
@@ -34,7 +33,7 @@ export function fileServer(fileFor: (request: IngressRequest, user?: string) => 
   /** Also lets the work in the background finish. */
   const visit = async (path: string, ...fields: Field[]) => {
     const response = await cache.get(path, ...fields)
-    await nextTurn()
+    await new Promise(setImmediate)
     return { ...response, isHit: /; hit/.test(response.how!) }
   }
   return { ...cache, visit, statuses: () => sent.map(({ status }) => status) }
