@@ -10,7 +10,7 @@ import type { Stored } from './stored-response.ts'
 export interface Sample {
   readonly fields: readonly Field[]
   /** Size of the whole resource. */
-  readonly sizeBytes: number | undefined
+  readonly sizeBytes: number
   /** CRC-32 of the first `bytesMax` bytes. */
   readonly checksum: number
   readonly bytesMax: number
@@ -31,26 +31,36 @@ export function sampled(
   const sizeBytes = range?.totalBytes ?? response.sizeBytes
   const bytesMax = Math.min(sampleBytesMax, sliceBytes, sizeBytes ?? sampleBytesMax)
   if (status === 206 && (range?.start !== 0 || range.end < bytesMax)) return response
-  const done = (checksum: number): void => onSample({ fields, sizeBytes, checksum, bytesMax })
+  const done = (checksum: number, passedBytes: number): void =>
+    onSample({ fields, sizeBytes: sizeBytes ?? passedBytes, checksum, bytesMax })
   if (body !== undefined && !(body instanceof Uint8Array))
-    return { ...response, body: watched(body, bytesMax, done) }
-  done(crc32(body?.subarray(0, bytesMax) ?? ''))
+    return { ...response, body: watched(body, bytesMax, sizeBytes === undefined, done) }
+  done(crc32(body?.subarray(0, bytesMax) ?? ''), body?.length ?? 0)
   return response
 }
 
 /** Not a generator: `return` of a generator that was never started would not close the source. */
-function watched(source: AsyncIterable<BodyPart>, bytesMax: number, done: (checksum: number) => void): Body {
+function watched(
+  source: AsyncIterable<BodyPart>,
+  bytesMax: number,
+  needsEnd: boolean,
+  done: (checksum: number, passedBytes: number) => void,
+): Body {
   const parts = source[Symbol.asyncIterator]()
-  let checksum = 0
-  let leftBytes = bytesMax
+  let [checksum, passedBytes, isWatching] = [0, 0, true]
   const reader: AsyncIterator<BodyPart> = {
     async next() {
       const result = await parts.next()
-      if (leftBytes <= 0) return result
-      const chunk = result.value instanceof Uint8Array ? result.value : undefined
-      if (chunk !== undefined) checksum = crc32(chunk.subarray(0, leftBytes), checksum)
-      leftBytes -= chunk?.length ?? leftBytes
-      if (leftBytes <= 0 && (result.done || chunk !== undefined)) done(checksum)
+      const part: BodyPart | undefined = result.done ? undefined : result.value
+      if (part !== undefined && passedBytes < bytesMax) {
+        if (part instanceof Uint8Array) checksum = crc32(part.subarray(0, bytesMax - passedBytes), checksum)
+        else isWatching = false
+      }
+      passedBytes += part?.length ?? 0
+      if (isWatching && (result.done || (!needsEnd && passedBytes >= bytesMax))) {
+        isWatching = false
+        done(checksum, passedBytes)
+      }
       return result
     },
     return: async () => (await parts.return?.()) ?? { done: true, value: undefined },
@@ -64,7 +74,7 @@ export async function isSameAsset(
   copy: Stored,
 ): Promise<boolean> {
   const copyBytes = contentRangeOf(copy.fields)?.totalBytes ?? copy.body.sizeBytes
-  if (copy.status !== 200 || (sizeBytes ?? copyBytes) !== copyBytes) return false
+  if (copy.status !== 200 || sizeBytes !== copyBytes) return false
   if (comparedFields.some(name => fieldValue(fields, name) !== fieldValue(copy.fields, name))) return false
   const end = Math.min(bytesMax, copyBytes)
   let own = 0

@@ -37,10 +37,11 @@ export function noticeReader(now: () => number): (cache: SiteCache, notice: Page
   const limiter = new RateLimiter(allowance)
   return (cache, { kind, keys, client }) => {
     const { store } = cache
-    for (const key of keys) noteChange(cache, key, now())
     const affected = keys.filter(
       key => store.knows(key) && !(kind !== 'changed' && isCachedAsMissing(store, key)),
     )
+    // Scanners cause a withdrawal of every page that they do not find.
+    for (const key of kind === 'changed' ? keys : affected) noteChange(cache, key, now())
     if (affected.length === 0) return
     const mayOutdate = kind !== 'doubted' && limiter.take(client, now())
     for (const key of affected) {

@@ -6,6 +6,7 @@ import { standInAddress } from '../../base/pages/own-requests.ts'
 import { fileServer, session, typed, week } from '../io/testing-file-server.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { type Field, hasField } from '../semantics/message.ts'
+import { createTestCache, respond } from './testing-cache.ts'
 
 const picture = (text: string) => ({ text, fields: [week, typed('image/png')] })
 const script = (text: string) => ({ text, fields: [week, typed('text/javascript')] })
@@ -71,6 +72,80 @@ test('a reload gives a user her own asset, also for later requests', async () =>
   assert.equal((await visit('/avatar', session('b'))).text, 'own')
 })
 
+test('a reload that shows a private response ends the sharing too', async () => {
+  const { visit } = fileServer((_, user) =>
+    user === 'b'
+      ? { text: 'own', fields: [typed('image/png'), ['Cache-Control', 'private']] }
+      : picture('default'),
+  )
+  await visit('/avatar', session('a'))
+  await visit('/avatar', session('b'), ['Cache-Control', 'no-cache'])
+  assert.equal((await visit('/avatar', session('b'))).text, 'own')
+})
+
+test('a member gets the whole book or film, although guests with sessions get the sample of strangers', async () => {
+  for (const [type, repeats] of Object.entries({ 'application/pdf': 1, 'video/mp4': 10_000 })) {
+    const textFor = (user?: string): string => (user === 'member' ? 'whole' : 'sample').repeat(repeats)
+    const { visit, statuses } = fileServer((_, user) => ({
+      text: textFor(user),
+      fields: [week, typed(type)],
+    }))
+    for (const user of ['a', 'b', 'c', 'member'])
+      assert.equal((await visit('/a', session(user))).text, textFor(user))
+    assert(statuses().includes(304))
+  }
+})
+
+test('a public refusal or placeholder that only the edge has asked for does not answer users', async () => {
+  for (const status of [200, 302, 404]) {
+    const { get } = createTestCache(({ fields }) =>
+      hasField(fields, 'cookie')
+        ? respond('own', week, typed('image/png'))
+        : { ...respond('other', ['Cache-Control', 'public, max-age=300'], typed('image/png')), status },
+    )
+    for (let i = 0; i < 3; i++)
+      assert.equal((await get('/a.png', session('a')).finally(nextTurn)).text, 'own')
+  }
+})
+
+test('an origin that ignores conditions is asked by the edge once', async () => {
+  const { get, forwarded } = createTestCache(() => respond('code', typed('text/css'), ['ETag', '"1-gzip"']))
+  for (let i = 0; i < 10; i++) await get('/a.css', session('a')).then(nextTurn)
+  assert.equal(forwarded.length, 11)
+})
+
+test('an uncompressed copy without Vary does not end the hits of users', async () => {
+  const { visit } = fileServer(({ fields }) => {
+    const coded: Field[] = [
+      ['Content-Encoding', 'gzip'],
+      ['Vary', 'Accept-Encoding'],
+    ]
+    return {
+      text: 'code',
+      fields: [week, typed('text/css'), ...(hasField(fields, 'accept-encoding') ? coded : [])],
+    }
+  })
+  const browser: Field[] = [session('a'), ['Accept-Encoding', 'gzip']]
+  await visit('/a.css')
+  await visit('/a.css', ...browser)
+  assert.equal((await visit('/a.css', ...browser)).isHit, true)
+})
+
+test('bodies without a length are the same only if they end together', async () => {
+  for (const [ownBytes, isShared] of [
+    [20_000, true],
+    [30_000, false],
+  ] as const) {
+    const { get } = createTestCache(({ fields }) => ({
+      ...respond('x'.repeat(hasField(fields, 'cookie') ? ownBytes : 20_000), week, typed('image/png')),
+      sizeBytes: undefined,
+    }))
+    await get('/a.png', session('a')).then(nextTurn)
+    const { text, how } = await get('/a.png', session('a'))
+    assert.deepEqual([text.length, how!.includes('; hit')], [ownBytes, isShared])
+  }
+})
+
 test('an expired asset that has become private is not renewed by its users', async () => {
   let isPrivate = false
   const { visit, pass } = fileServer((_, user) => (isPrivate && user === undefined ? 403 : picture('photo')))
@@ -124,7 +199,8 @@ test('what may be a personal link is requested by the edge only after a second u
   for (const [path, fields] of Object.entries(links)) {
     const { visit, forwarded } = fileServer(() => ({ text: 'file', fields }))
     const own = (): number => forwarded.filter(request => !hasField(request.fields, 'cookie')).length
-    for (let i = 0; i < 3; i++) await visit(path, session('a'))
+    // Some frameworks rewrite the cookie with every response.
+    for (let i = 0; i < 3; i++) await visit(path, session(`a${i}`))
     assert.equal(own(), 0, path)
     await visit(path, session('b'))
     assert.match((await visit(path, session('c'))).how!, /; hit|fwd-status=304/, path)
@@ -164,6 +240,16 @@ test('the lifetime of a rule reaches users only with what strangers get', async 
       assert.equal((await send('/uploads/a.png', of(user))).text, `sid=${user}`)
     assert.equal((await send('/uploads/a.png')).status, 401)
   }
+})
+
+test('a default lifetime is not added to a bare 304', async t => {
+  const { url: origin } = await startOrigin(t, ({ headers }, to) =>
+    headers['if-none-match']
+      ? to.writeHead(304).end()
+      : to.writeHead(200, { 'cache-control': 'no-cache', etag: '"1"', 'content-type': 'text/css' }).end(),
+  )
+  const { send } = await startEdge(t, { origin, cache: [{ path: '/*', defaultLifetime: '2h' }] })
+  for (let i = 0; i < 3; i++) assert.equal((await send('/a.css')).isHit, false)
 })
 
 test('a default lifetime leaves what the origin has said', async t => {

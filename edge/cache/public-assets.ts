@@ -7,18 +7,26 @@
 import { crc32 } from 'node:zlib'
 import { withoutFault } from '../../base/fault.ts'
 import { withRuleLifetime } from '../proxy/apply-cache-rule.ts'
-import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import { clientOf } from '../proxy/site-slots.ts'
+import {
+  type Field,
+  fieldValue,
+  hasField,
+  type IngressRequest,
+  type IngressResponse,
+} from '../semantics/message.ts'
 import { isSameAsset, type Sample, sampled } from './asset-sample.ts'
 import { assetKindOf } from './asset-types.ts'
+import { controlOf } from './cdn-cache-control.ts'
 import { asStranger, credentialsOf, fieldKindOf } from './credentials.ts'
 import { useOf } from './fresh-or-stale.ts'
 import { varyNames } from './match-vary.ts'
 import { freshnessOf, noHeuristic } from './response-age.ts'
 import { type Store, sliceKey } from './response-store.ts'
 import { withDate } from './revalidation.ts'
-import { hasStatedLifetime, isTaggedFile, storable } from './storable.ts'
+import { forbidsStoring, hasStatedLifetime, isTaggedFile, storable } from './storable.ts'
 import type { Stored } from './stored-response.ts'
-import { type StrangerOptions, StrangerRequests } from './stranger-requests.ts'
+import { type Probe, type StrangerOptions, StrangerRequests } from './stranger-requests.ts'
 
 export interface PublicAssetsOptions extends StrangerOptions {
   readonly store: Store
@@ -30,11 +38,8 @@ export interface PublicAssetsOptions extends StrangerOptions {
 export interface AssetRequest {
   readonly key: string
   readonly request: IngressRequest
-  /**
-   * Stores or renews the copy of strangers, and returns the origin's status, or 0 if another request does that. Of a
-   * file of `slicedBytes`, the first slice is enough.
-   */
-  readonly fetchAsStranger: (slicedBytes?: number) => Promise<number>
+  /** Stores the copy of strangers. Of a file of `slicedBytes`, the first slice is enough. */
+  readonly fetchAsStranger: (how: { slicedBytes?: number; mayRevalidate?: boolean }) => Promise<Probe>
 }
 
 /** Stands in place of the names of credentials once a user has got something else than the copy. */
@@ -71,12 +76,20 @@ export class PublicAssets {
 
   /** Takes the origin's response to a user, and compares it in the background if it may be a public asset. */
   examine(asked: AssetRequest, response: IngressResponse): IngressResponse {
-    const { request } = asked
+    const { key, request } = asked
     const kind = (response.status === 200 || response.status === 206) && assetKindOf(response.fields)
-    if (!kind) return response
-    const varied = varyNames(response.fields)
-    if (varied === '*' || varied.some(name => fieldKindOf(name) !== 'plain')) return response
+    // The edge of the visitor compares for itself.
+    if (!kind || request.fromEdge) return response
     const stranger = asStranger(request)
+    const varied = varyNames(response.fields)
+    const isByUser = varied === '*' || varied.some(name => fieldKindOf(name) !== 'plain')
+    if (isByUser || forbidsStoring(controlOf(response.fields))) {
+      const copy = this.#copyFor(key, stranger.fields)
+      if (copy !== undefined) this.notePersonal(copy)
+      return response
+    }
+    // The origin must confirm a download for each user.
+    if (kind === 'download' && !hasField(response.fields, 'etag')) return response
     const receivedAt = this.#options.now()
     const { fields } = withRuleLifetime(stranger.proxied, response)
     const whole = { status: 200, fields: withDate(fields, receivedAt) }
@@ -91,14 +104,15 @@ export class PublicAssets {
     const hasSlices =
       hasLifetime && (response.status === 206 || fieldValue(fields, 'accept-ranges') === 'bytes')
     return sampled(response, this.#options.sliceBytes, sample => {
-      const fetchCopy = () => asked.fetchAsStranger(hasSlices ? sample.sizeBytes : undefined)
+      const fetchCopy = () => asked.fetchAsStranger(hasSlices ? { slicedBytes: sample.sizeBytes } : {})
       this.#inBackground(this.#compare(asked, stranger, sample, mayBeLink, fetchCopy))
     })
   }
 
   /** Renews an expired copy that the origin has confirmed for a user. That says nothing about strangers. */
   renew({ request, fetchAsStranger }: AssetRequest): void {
-    this.#inBackground(this.#strangers.send(request.target, fetchAsStranger))
+    const probe = this.#strangers.send(request.target, () => fetchAsStranger({ mayRevalidate: true }))
+    this.#inBackground(probe.then(({ arrived }) => arrived))
   }
 
   async #compare(
@@ -106,21 +120,35 @@ export class PublicAssets {
     { fields }: IngressRequest,
     sample: Sample,
     mayBeLink: boolean,
-    fetchCopy: () => Promise<number>,
+    fetchCopy: () => Promise<Probe>,
   ): Promise<void> {
     const { hints, store, now } = this.#options
-    let copy = this.#copyFor(key, fields)
-    if (copy !== undefined && this.#markOf(copy) === personalMark) return
-    if (copy === undefined || useOf(copy.freshness, [], now()) !== 'fresh') {
-      const pauseName = `no copy ${store.hashOf(key)}`
-      if (hints.get(pauseName) > now()) return
-      if (mayBeLink && copy === undefined && !this.#hasSecondUser(key, request)) return
-      const status = await this.#strangers.send(request.target, fetchCopy)
-      if (status === 0) return
-      copy = status < 300 || status === 304 ? this.#copyFor(key, fields) : undefined
-      if (copy === undefined) return hints.set(pauseName, now() + pauseMs)
+    const known = this.#copyFor(key, fields)
+    if (known !== undefined) {
+      if (this.#markOf(known) === personalMark) return
+      const isFresh = useOf(known.freshness, [], now()) === 'fresh'
+      const isSame = await isSameAsset(sample, known)
+      if (isSame && (isFresh || !hasStatedLifetime(known.freshness))) return this.#noteSame(known, request)
+      // Without Vary, an uncompressed copy matches every request.
+      const hasOtherCoding = codingOf(known) !== codingOf(sample)
+      if (isFresh && !hasOtherCoding) return this.notePersonal(known)
     }
-    if (!(await isSameAsset(sample, copy))) return this.notePersonal(copy)
+    const pauseName = `no copy ${store.hashOf(key)}`
+    if (hints.get(pauseName) > now()) return
+    if (mayBeLink && known === undefined && !this.#hasSecondUser(key, request)) return
+    const { status, arrived } = await this.#strangers.send(request.target, fetchCopy)
+    if (status === 0) return
+    await arrived
+    const copy = status < 300 ? this.#copyFor(key, fields) : undefined
+    if (copy !== undefined && (await isSameAsset(sample, copy))) return this.#noteSame(copy, request)
+    hints.set(pauseName, now() + pauseMs)
+    // Users would get a public placeholder, although no stranger has asked for it.
+    if (copy?.isPublic) store.invalidate(key)
+    else if (copy !== undefined) this.notePersonal(copy)
+  }
+
+  #noteSame(copy: Stored, request: IngressRequest): void {
+    const { hints } = this.#options
     const before = this.#markOf(copy)
     const mark = [...new Set([...(before?.split('\n') ?? []), ...namesOf(request)])]
     // Visitors choose the names, so a full list begins again.
@@ -128,14 +156,14 @@ export class PublicAssets {
     if (before !== personalMark && text.length <= markCharactersMax) hints.setText(markName(copy), text)
   }
 
-  /** A link that may be used only a few times belongs to one user. */
-  #hasSecondUser(key: string, { fields }: IngressRequest): boolean {
+  /** A link that may be used only a few times belongs to one user, whose cookies or address may change. */
+  #hasSecondUser(key: string, { fields, client }: IngressRequest): boolean {
     const { hints, store } = this.#options
     const name = `first user ${store.hashOf(key)}`
-    const user = 1 + crc32(JSON.stringify(credentialsOf(fields)))
-    const first = hints.get(name)
-    if (first === 0) hints.set(name, user)
-    return first !== 0 && first !== user
+    const user = [`${crc32(JSON.stringify(credentialsOf(fields)))}`, clientOf(client)]
+    const first = hints.getText(name)?.split(' ')
+    if (first === undefined) hints.setText(name, user.join(' '))
+    return first?.every((part, i) => part !== user[i]) ?? false
   }
 
   #copyFor(key: string, fields: readonly Field[]): Stored | undefined {
@@ -151,6 +179,8 @@ export class PublicAssets {
     work.catch(withoutFault).catch(this.#options.onBug)
   }
 }
+
+const codingOf = ({ fields }: Pick<Sample, 'fields'>) => fieldValue(fields, 'content-encoding')
 
 /** A mark ends with the bytes that were compared. */
 const markName = ({ bodyId }: Stored): string => `same ${bodyId}`

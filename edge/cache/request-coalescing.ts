@@ -28,7 +28,7 @@ import { type FallbackOptions, StaleFallback } from './stale-fallback.ts'
 import { forbidsStoring, hasStatedLifetime, isCookie, isOffered, isTaggedFile, storable } from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
-import { storeArriving } from './store-arriving.ts'
+import { storeArriving, whileWanted } from './store-arriving.ts'
 import { type Head, matches, type Readable, type Stored, variantNames } from './stored-response.ts'
 import type { StorageOptions } from './unsized-body.ts'
 
@@ -87,7 +87,7 @@ interface Wait {
 const waitMs = { personal: 500, short: 5000, long: 30_000 }
 /** Unsuccessful waits for other requests before a request goes to the origin itself. */
 const waitsMax = 3
-/** A file is fetched to its end even if its visitor leaves, and one without a lifetime may never be wanted again. */
+/** A larger file without a lifetime would displace many responses, and may never be wanted again. */
 const taggedBytesMax = 256 * 1024 * 1024
 
 export class RequestCoalescer {
@@ -446,10 +446,8 @@ export class RequestCoalescer {
     }
     const freshness = freshnessOf({ status, fields }, times, heuristic)
     const exchange = { request, response, freshness, sharesCookies }
-    if (
-      !storable(exchange) &&
-      !(isTaggedFile(exchange) && this.#isWorthKeeping(flight.key, request, response))
-    ) {
+    const isStorable = storable(exchange)
+    if (!isStorable && !(isTaggedFile(exchange) && this.#isWorthKeeping(flight.key, request, response))) {
       // One visitor's request must not end the coalescing for all.
       const isByRequest = /no-store/i.test(fieldValue(request.fields, 'cache-control') ?? '')
       return { kind: 'passed', response, sharing: isByRequest ? undefined : unstorableSharing(status) }
@@ -466,7 +464,12 @@ export class RequestCoalescer {
       publicTarget: request.proxied?.publicTarget,
       isPublic: isMarkedPublic(fields, freshness),
     }
-    const arriving = storeArriving(this.#options, flight, response, head)
+    const arriving = storeArriving(
+      this.#options,
+      flight,
+      isStorable ? response : whileWanted(response, request),
+      head,
+    )
     if (arriving === 'too long' && old !== undefined) store.invalidate(flight.key)
     if (typeof arriving === 'string')
       return { kind: 'passed', response, sharing: arriving === 'no memory' ? undefined : 'paused' }

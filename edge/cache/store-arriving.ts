@@ -1,6 +1,9 @@
 // Puts a response into the store while its body arrives: a large one in a file, others in memory.
 
-import type { IngressResponse } from '../semantics/message.ts'
+import { Fault } from '../../base/fault.ts'
+import { chunksOf } from '../semantics/body.ts'
+import { cancellationOf } from '../semantics/cancellation.ts'
+import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import type { Arriving, OwnFlight } from './store/flights.ts'
 import type { Head, Readable } from './stored-response.ts'
@@ -30,4 +33,17 @@ export function storeArriving(
   if (inMemory === undefined) arriving.release(sizeBytes)
   else void inMemory.kept.then(() => arriving.release(sizeBytes))
   return inMemory ?? 'no memory'
+}
+
+/** Ends the body once its client has left. Otherwise a few bytes of a request would cost the origin a whole file. */
+export function whileWanted(response: IngressResponse, request: IngressRequest): IngressResponse {
+  const { body } = response
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunksOf(body)) {
+      if (cancellationOf(request).reason !== undefined)
+        throw new Fault('net/unreachable', 'The client has left.')
+      yield chunk
+    }
+  }
+  return body === undefined || body instanceof Uint8Array ? response : { ...response, body: chunks() }
 }

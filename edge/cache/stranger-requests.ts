@@ -1,7 +1,8 @@
 // Paces the requests that an edge sends without credentials, to learn whether an asset is public.
 //
 // Origins ban clients that are refused too often: fail2ban by default after five times in ten minutes. So these
-// requests go one at a time, and each refusal closes a part of the site for them.
+// requests go one at a time, and each refusal closes a part of the site for them. They skip the shield, where the
+// refusals of all edges would add up.
 
 import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
@@ -15,12 +16,20 @@ export interface StrangerOptions extends Pick<FallbackOptions, 'now' | 'after' |
   readonly probing: Share
 }
 
+export interface Probe {
+  /** The origin's status, or 0 if it was not asked. */
+  readonly status: number
+  /** Resolves when the body is stored. */
+  readonly arrived?: Promise<void>
+}
+
 /** For the whole origin, a first path segment, and a second one. The time counts from the last refusal. */
 const limits = [
   { refusalsMax: 4, ms: 600_000 },
   { refusalsMax: 2, ms: 3_600_000 },
   { refusalsMax: 1, ms: dayMs },
 ]
+const notAsked: Probe = { status: 0 }
 const waitingMax = 256
 const pollMs = 20
 const folderCharactersMax = 100
@@ -34,24 +43,25 @@ export class StrangerRequests {
     this.#options = options
   }
 
-  /** Calls `ask` in its turn, which returns the origin's status. Resolves to that, or to 0 if it was not called. */
-  async send(target: string, ask: () => Promise<number>): Promise<number> {
+  /** Calls `ask` in its turn, unless the target is closed or already waits. */
+  async send(target: string, ask: () => Promise<Probe>): Promise<Probe> {
     const waiting = this.#waiting
-    if (waiting.has(target) || waiting.size >= waitingMax || this.#isClosed(target)) return 0
+    if (waiting.has(target) || waiting.size >= waitingMax || this.#isClosed(target)) return notAsked
     waiting.add(target)
-    const status = this.#last.then(() => this.#sendAlone(target, ask)).finally(() => waiting.delete(target))
-    this.#last = status.catch(() => {})
-    return status
+    const probe = this.#last.then(() => this.#sendAlone(target, ask)).finally(() => waiting.delete(target))
+    this.#last = probe.catch(() => {})
+    return probe
   }
 
-  async #sendAlone(target: string, ask: () => Promise<number>): Promise<number> {
+  async #sendAlone(target: string, ask: () => Promise<Probe>): Promise<Probe> {
     const { probing, after } = this.#options
     while (!probing.acquire(1)) await new Promise<void>(resolve => after(pollMs, resolve))
     try {
-      const status = this.#isClosed(target) ? 0 : await ask()
+      const probe = this.#isClosed(target) ? notAsked : await ask()
+      const { status } = probe
       // A redirect usually leads to the form for signing in.
       if (status > 300 && status < 500 && status !== 304) this.#noteRefusal(target)
-      return status
+      return probe
     } finally {
       probing.release(1)
     }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { fileServer, session, typed } from '../io/testing-file-server.ts'
-import { type Field, hasField } from '../semantics/message.ts'
+import { type Field, fieldValue, hasField } from '../semantics/message.ts'
+import { createTestCache, respond } from './testing-cache.ts'
 
 const modified: Field = ['Last-Modified', new Date(0).toUTCString()]
 
@@ -64,4 +66,30 @@ test('a video that a player requests from its first byte is kept, and its ranges
   assert.deepEqual(statuses(), [206, 206, 304])
   text = text.toUpperCase()
   assert.equal(await play('8-10'), 'BCD')
+})
+
+test('a user gets the fields with which the origin has confirmed the copy', async () => {
+  let policy = 'old'
+  const { visit } = fileServer(() => ({ text: 'code', fields: [typed('text/css'), ['Policy', policy]] }))
+  await visit('/a.css', session('a'))
+  policy = 'new'
+  const { how, fields } = await visit('/a.css', session('a'))
+  assert.deepEqual([/fwd-status=304/.test(how!), fieldValue(fields, 'policy')], [true, 'new'])
+})
+
+test('a file without a lifetime is not fetched further once its visitor has left', async () => {
+  let sent = 0
+  async function* body(): AsyncGenerator<Uint8Array> {
+    for (; sent < 40; sent++) yield await nextTurn(new Uint8Array(1000))
+  }
+  const { send } = createTestCache(() => ({
+    ...respond('', typed('video/mp4'), ['ETag', '"1"']),
+    body: body(),
+    sizeBytes: 40_000,
+  }))
+  const visitor = new AbortController()
+  await send('/film', { signal: visitor.signal })
+  visitor.abort()
+  for (let turn = 0; turn < 50; turn++) await nextTurn()
+  assert(sent < 3, `${sent}`)
 })

@@ -5,12 +5,14 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Meter } from '../../base/meter.ts'
 import { discard } from '../semantics/body.ts'
 import { Canceller } from '../semantics/cancellation.ts'
-import { type Answer, type IngressRequest, withChanges } from '../semantics/message.ts'
+import { type Answer, emptyResponse, type IngressRequest, withChanges } from '../semantics/message.ts'
+import { assetKindOf } from './asset-types.ts'
 import { confirmCopy, type Fetching } from './confirm-copy.ts'
 import { asStranger } from './credentials.ts'
 import { useOf, wantsOnlyCached } from './fresh-or-stale.ts'
 import type { AssetRequest, PublicAssets } from './public-assets.ts'
 import { type FetchFromOrigin, isError, type Outcome } from './request-coalescing.ts'
+import { withoutConditions } from './revalidation.ts'
 import { type SliceCache, SlicedFile } from './sliced-file.ts'
 import { hasStatedLifetime, isCookie } from './storable.ts'
 import type { Stored } from './stored-response.ts'
@@ -31,9 +33,11 @@ export function readForUser(cache: Cache, read: CacheRead): Answer {
   const found = assets.find(read.key, read.request)
   if (found === undefined) return readFromOrigin(cache, read)
   const { copy, stranger } = found
-  if (useOf(copy.freshness, stranger.fields, now()) !== 'validate') return readAsStranger(cache, read, found)
+  const isFresh = useOf(copy.freshness, stranger.fields, now()) !== 'validate'
+  // Guests often have sessions too, and get a sample of a book or film where members get all of it.
+  if (isFresh && assetKindOf(copy.fields) !== 'download') return readAsStranger(cache, read, found)
   const isSlice = copy.key !== read.key
-  if (isSlice || read.request.method !== 'GET' || wantsOnlyCached(stranger.fields))
+  if ((isSlice && !isFresh) || read.request.method !== 'GET' || wantsOnlyCached(stranger.fields))
     return readFromOrigin(cache, read)
   const stale = coalescer.fallback.atOnce(read.key, stranger)
   if (stale !== undefined)
@@ -42,7 +46,12 @@ export function readForUser(cache: Cache, read: CacheRead): Answer {
     const asset = assetRequest(cache, read)
     if (outcome.kind === 'passed')
       return read.fromOutcome({ ...outcome, response: assets.examine(asset, outcome.response) }, 'stale')
-    if (outcome.status === 304 && hasStatedLifetime(copy.freshness)) assets.renew(asset)
+    if (isSlice)
+      return andThen(readAsStranger(cache, read, found), response => ({
+        ...response,
+        fields: [...response.fields, ...outcome.cookies],
+      }))
+    if (outcome.status === 304 && !isFresh && hasStatedLifetime(copy.freshness)) assets.renew(asset)
     return read.fromOutcome(outcome, 'stale')
   })
 }
@@ -69,20 +78,26 @@ function readAsStranger(
 
 function assetRequest(cache: Cache, read: CacheRead): AssetRequest {
   const { key } = read
-  const fetchAsStranger = async (slicedBytes = 0): Promise<number> => {
+  const fetchAsStranger: AssetRequest['fetchAsStranger'] = async ({ slicedBytes = 0, mayRevalidate }) => {
     const unwatched = { trace: undefined, interim: () => {} }
     const request = withChanges(asStranger(read.request), unwatched, new Canceller())
-    let status = 0
-    const fetchOrigin: FetchFromOrigin = async (...args) => {
-      const response = await read.of(request).fetchOrigin(...args)
-      status = response.status
-      return response
+    const answered = Promise.withResolvers<number>()
+    const fetchOrigin: FetchFromOrigin = async (changes, _isShared, cancellation) => {
+      const fields = mayRevalidate ? changes.fields! : withoutConditions(changes.fields!)
+      const response = await read.of(request).fetchOrigin({ ...changes, fields }, false, cancellation)
+      const { status } = response
+      answered.resolve(status)
+      if (status < 300 || status === 304) return response
+      // A stored refusal may be public, and would then answer the users.
+      discard(response.body)
+      return emptyResponse(status, [['Cache-Control', 'no-store']])
     }
     const seen = cache.store.find(key, request.fields)
-    if (seen === undefined && slicedBytes > cache.sliceBytes)
-      await new SlicedFile(cache, key, request, fetchOrigin).refreshFirst()
-    else await cache.coalescer.refresh(key, request, fetchOrigin, seen)
-    return status
+    const arrived =
+      seen === undefined && slicedBytes > cache.sliceBytes
+        ? new SlicedFile(cache, key, request, fetchOrigin).refreshFirst()
+        : cache.coalescer.refresh(key, request, fetchOrigin, seen)
+    return { status: await Promise.race([answered.promise, arrived.then(() => 0)]), arrived }
   }
   return { key, request: read.request, fetchAsStranger }
 }

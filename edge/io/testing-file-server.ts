@@ -1,6 +1,6 @@
 // Test fixture: an origin that serves files as nginx does, behind the cache.
 
-import { createTestCache, respond } from '../cache/testing-cache.ts'
+import { createTestCache, readResponse, respond } from '../cache/testing-cache.ts'
 import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
 
 export interface TestFile {
@@ -13,11 +13,13 @@ export const week: Field = ['Cache-Control', 'max-age=604800']
 export const session = (user: string): Field => ['Cookie', `sid=${user}`]
 export const typed = (type: string): Field => ['Content-Type', type]
 
+const userOf = (fields: readonly Field[]) => /sid=(\w+)/.exec(fieldValue(fields, 'cookie') ?? '')?.[1]
+
 /** `fileFor` returns a status to refuse the request. */
 export function fileServer(fileFor: (request: IngressRequest, user?: string) => TestFile | number) {
   const sent: IngressResponse[] = []
   const answer = (request: IngressRequest): IngressResponse => {
-    const file = fileFor(request, /sid=(\w+)/.exec(fieldValue(request.fields, 'cookie') ?? '')?.[1])
+    const file = fileFor(request, userOf(request.fields))
     if (typeof file === 'number') return { ...respond('refused'), status: file }
     const { text, tag = `"${text.slice(0, 20)}"` } = file
     const fields: Field[] = [...file.fields, ['ETag', tag], ['Accept-Ranges', 'bytes']]
@@ -30,9 +32,10 @@ export function fileServer(fileFor: (request: IngressRequest, user?: string) => 
     return { ...respond(text.slice(Number(start), end), ...fields, range), status: 206 }
   }
   const cache = createTestCache(request => sent[sent.push(answer(request)) - 1]!)
-  /** Also lets the work in the background finish. */
+  /** Each user has her own address. Lets the work in the background finish. */
   const visit = async (path: string, ...fields: Field[]) => {
-    const response = await cache.get(path, ...fields)
+    const client = `192.0.2.${userOf(fields)?.charCodeAt(0) ?? 1}`
+    const response = await cache.send(path, { fields, client }).then(readResponse)
     await new Promise(setImmediate)
     return { ...response, isHit: /; hit/.test(response.how!) }
   }

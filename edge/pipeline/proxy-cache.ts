@@ -348,13 +348,12 @@ class CacheRequest implements CacheRead {
     const { origins, path } = this.#address
     const response = await this.#bypass('method', this.#nextStep)
     if (isSafe(this.request.method)) return response
-    const { store, coalescer, tell, now } = this.#cache
+    const { store, tell, now } = this.#cache
     const request = this.request
     const paths = invalidated(origins.split(' '), path, request, response)
     const keys = paths.flatMap(gone => [`${origins} ${gone}`, `${this.#otherOrigins()} ${gone}`])
     for (const key of keys) store.invalidate(key)
-    if (keys.length === 0 || request.fromEdge || (paths.length === 1 && coalescer.isPrivate(request)))
-      return response
+    if (keys.length === 0 || request.fromEdge) return response
     for (const key of keys) noteChange(this.#cache, key, now())
     tell(request.method === 'DELETE' ? 'removed' : 'changed', keys, request)
     return response

@@ -119,7 +119,8 @@ export function withRuleLifetime(
   if (fields.some(isCookie) || forbidsStoring(controlOf(fields))) return response
   if (proxied.isDefaultLifetime) {
     const { explicit, directives } = freshnessOf(response, { requestedAt: 0, receivedAt: 0 }, noHeuristic)
-    if (explicit || directives.has('no-cache')) return response
+    // A 304 may leave out what the stored response says.
+    if (explicit || directives.has('no-cache') || status === 304) return response
   }
   const lifetime: Field = ['CDN-Cache-Control', `max-age=${proxied.lifetimeS}`]
   return {
