@@ -51,7 +51,12 @@ test('with damaged notes, no host of a version is denied, and a leaving edge han
   const { host, repair } = await startDamaged(t, 'statements/versions.json')
   const rules = { nameOf: () => ({ owner: '', root: undefined }), now: () => 0 } as unknown as NoteRules
   const notes = await host.statements.open(noteKind(rules, () => {}))
-  const kept = new KeptVersions({ ...rules, notes, wasLive: async () => true })
+  const kept = new KeptVersions({
+    ...rules,
+    notes,
+    wasLive: async () => true,
+    clockHistory: { hasAge: () => false },
+  })
   const network = { named: { has: () => false }, name: () => undefined } as never
   const subdomains = createCidSubdomains(network, undefined, kept, settingsFrom([]))!
   const sources: Partial<VersionSources> = { sites: () => [], zones: () => [] }

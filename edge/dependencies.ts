@@ -32,7 +32,12 @@ export interface Sites {
   pending?(label: string): Promise<void> | undefined
   /** The preview or kept version that the first label of a host names (sites/version-hosts.ts). */
   findVersion?(hostLabel: string): Site | undefined | Promise<Site | undefined>
-  /** The versions before `root` whose hashed files stay available, the newest first. */
+  /** The hashed code that publications before `root` have removed: the folders that have it, the newest first. */
+  earlierCode?(
+    label: string,
+    root: string,
+  ): { readonly root: string; readonly days: readonly number[] } | undefined
+  /** The versions before `root` whose hashed code `earlierCode` may lack, the newest first. */
   earlierRoots?(label: string, root: string): readonly string[]
   /** Whether one of `earlierRoots` may use the secrets of the site. Without this function, all may. */
   mayRun?(label: string, root: string): Promise<boolean>

@@ -191,7 +191,7 @@ export function createIngress(options: IngressOptions): Handler {
       functions(options.functions, isByHash, suffixes, rulesOf),
       originForOtherMethods(pull),
       allowedMethods(),
-      fileOrRedirect(versions, allowedFiles(sites, versions), securityFields, pull),
+      fileOrRedirect(sites, versions, allowedFiles(sites, versions), securityFields, pull),
       protectedFiles(rulesOf, guard, options.functions),
       chooseCompression(content, options.variants),
       preconditions(),

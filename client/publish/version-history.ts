@@ -5,6 +5,7 @@ import { versionId } from '../../edge/sites/version-hosts.ts'
 import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
+import { withoutCode } from '../../registry-contract/signed/earlier-code.ts'
 import { keptVersionsMax, type NotedVersion } from '../../registry-contract/signed/noted-versions.ts'
 import { pastListsMax } from '../../services/publish/api/publisher.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
@@ -118,7 +119,7 @@ export async function describeVersions(
   const { suffix } = chain.addresses
   const urlOf = (host: string | undefined): string | null => (host && bestUrl(siteUrls(host, edges))) || null
   const kept = notes.find(note => !note.isPreview)?.versions ?? []
-  const lists = [kept, ...past.map(note => note.versions)]
+  const lists = [kept, ...past.map(note => note.versions)].map(list => list.map(withoutCode))
   const versions = all.slice(0, countMax).map((version, i) => {
     const isThis = ({ root }: { root: string }): boolean => root === version.cid
     const { root: _, ...source } = ownDescriptionOf(all, i, lists) ?? { root: undefined }
@@ -167,7 +168,7 @@ function descriptionOf(
 ): NotedVersion | undefined {
   const same = all.flatMap(({ cid }, position) => (cid === all[i]!.cid ? position : []))
   const entries = lists.flatMap(list => list.find(({ root }) => root === all[i]!.cid) ?? [])
-  if (same.length === 1) return entries.find(({ commit, message, branch }) => commit ?? message ?? branch)
+  if (same.length === 1) return entries.find(({ commit, message }) => commit ?? message)
   const told = entries.filter((entry, k) => JSON.stringify(entry) !== JSON.stringify(entries[k - 1]))
   if (i === same[0]) return told[0]
   // Edges drop the oldest lists, and with them what an early publication said.

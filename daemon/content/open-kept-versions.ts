@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
@@ -13,6 +14,7 @@ import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { findEarlierCode } from '../../registry-contract/signed/earlier-code.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { agreedSenders } from '../../services/access/agreed-calls.ts'
 import type { Caller } from '../../services/access/key-check.ts'
@@ -47,7 +49,7 @@ export interface VersionsPart {
   find(hostLabel: string): Promise<Site | undefined>
   /** Calls `action` as soon as a note is stored. The change of the network follows later, once for a batch. */
   onNote(action: () => void): void
-  /** Whether the chain shows that the name has pointed to the root, whoever published it. */
+  /** Whether the chain shows that the name has pointed to the root, or the root is its earlier code. */
   wasEverLive(label: string, root: string): Promise<boolean>
   /** Returns the signers of the list of kept versions, and of the previews that an account may see. */
   readonly noteSignersOf: (account: string, label: string) => string[]
@@ -55,7 +57,7 @@ export interface VersionsPart {
 }
 
 interface PreviewGuard {
-  /** A Fault refuses the new preview. */
+  /** A Fault refuses the new preview or earlier code. */
   requireVersion(signer: string, root: string): Promise<void>
   /** Returns the only signer whose previews the caller may see, or undefined if it may see all. */
   onlySignerFor(caller: Caller, label: string): Promise<string | undefined>
@@ -166,7 +168,12 @@ export async function openKeptVersions(
     }),
   )
   context.stack.defer(() => cancelChange?.())
-  const kept = new KeptVersions({ ...rules, notes, wasLive: (label, root) => history.wasLive(label, root) })
+  const kept = new KeptVersions({
+    ...rules,
+    notes,
+    wasLive: (label, root) => history.wasLive(label, root),
+    clockHistory: realClockHistory,
+  })
   const makeDue = readAhead(context, network, kept, history)
   network.addReferences(() => kept.roots())
   // A reference would put an offline version online under its CID.
@@ -198,7 +205,9 @@ export async function openKeptVersions(
     guardPreviews(given) {
       guard = given
     },
-    wasEverLive: async (label, root) => (await history.readAhead(label, root)) && history.has(label, root),
+    wasEverLive: async (label, root) =>
+      kept.listedCode(label)?.root === root ||
+      ((await history.readAhead(label, root)) && history.has(label, root)),
     onNote: action => void noteActions.push(action),
     keepsFiles: (label, root) =>
       history.has(label, root) && network.team().rosterOf(network.name(label)?.owner ?? '') !== undefined,
@@ -234,6 +243,11 @@ export async function openKeptVersions(
         const by = body.isPreview ? signerOfNote(rules.network, params.name, body) : undefined
         if (by !== undefined && rules.mayPreview(by, params.name))
           for (const { root } of body.versions) await guard?.requireVersion(by, root)
+        // Earlier code is served without having been live, so its CID could otherwise open the files of another site.
+        const code = body.isPreview ? undefined : findEarlierCode(body.versions)
+        const publisher = code && signerOfNote(rules.network, params.name, body)
+        if (code && publisher && rules.mayPublish(publisher, params.name))
+          await guard?.requireVersion(publisher, code.root)
         const listedAt = kept.listedAt(params.name) ?? 0
         // Another edge may have passed this note on already.
         const isOutdated = query.listedAt !== undefined && listedAt > query.listedAt && listedAt !== body.at

@@ -11,6 +11,7 @@ export function servedSites({ edge, sites }: Pick<HttpSources, 'edge' | 'sites'>
     isStale: () => !network.standing.isCurrent,
     pending: label => siteRules.pending() ?? content.versions.pending(label),
     rulesOf: label => mirrors?.table.rulesOf(label) ?? siteRules.of(label),
+    earlierCode: (label, root) => otherVersions.kept.earlierCode(label, root),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
     isIsolated: (label, root) => otherVersions.kept.isIsolated(label, root),
     keepsFiles: otherVersions.keepsFiles,

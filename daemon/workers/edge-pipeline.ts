@@ -44,7 +44,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     parts.openWorkerFunctions?.(context, { countryOf, shieldOf }),
   ])
   const { findVersion, mayRun, keepsFiles, accessTo, isServed, challenges, hasCertificate } = decisions
-  const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts
+  const { find, pending, earlierCode, earlierRoots, labelOfDomain, tenureOf } = hosts
   const origins = await openWorkerOrigins(context, {
     isOurs: address => hosts.edgeAddresses.has(address),
     secretsOf,
@@ -79,6 +79,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     sites: {
       find,
       pending,
+      earlierCode,
       earlierRoots,
       labelOfDomain,
       findVersion,

@@ -10,6 +10,7 @@ export interface SiteRecord {
   readonly unpaidCause?: string | undefined
   /** Whether requests wait for the next record, because a new version is being fetched. */
   readonly isPending: boolean
+  readonly earlierCode?: ReturnType<Required<Sites>['earlierCode']>
   readonly earlierRoots: readonly string[]
   readonly rules?: ReturnType<Required<Sites>['rulesOf']>
   /** Key of the data of the present owner. */

@@ -95,6 +95,11 @@ export class HostTable {
 
   readonly unpaidCause = (label: string): string | undefined => this.#required(label).unpaidCause
 
+  readonly earlierCode = (label: string, root: string): SiteRecord['earlierCode'] => {
+    const record = this.recordOf(label)
+    return typeof record?.found === 'object' && record.found.root === root ? record.earlierCode : undefined
+  }
+
   readonly earlierRoots = (label: string, root: string): readonly string[] => {
     const record = this.recordOf(label)
     return typeof record?.found === 'object' && record.found.root === root ? record.earlierRoots : []

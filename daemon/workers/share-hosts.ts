@@ -21,7 +21,7 @@ import {
 import { NameFilter } from './name-filter.ts'
 
 export interface HostSources {
-  readonly sites: Pick<Sites, 'find' | 'pending' | 'earlierRoots' | 'rulesOf' | 'unpaidCause'>
+  readonly sites: Pick<Sites, 'find' | 'pending' | 'earlierCode' | 'earlierRoots' | 'rulesOf' | 'unpaidCause'>
   /** Returns the labels of the registry, including expired ones. */
   readonly labels: () => Iterable<string>
   readonly termOf: (label: string) => Pick<SiteRecord, 'tenure' | 'expiresAt'>
@@ -142,6 +142,7 @@ export class SharedHosts implements Disposable {
       found,
       unpaidCause: found === 'unpaid' ? sites.unpaidCause?.(label) : undefined,
       isPending: pending !== undefined,
+      earlierCode: version && sites.earlierCode?.(label, version.root),
       earlierRoots,
       rules: sites.rulesOf?.(label),
       ...termOf(label),

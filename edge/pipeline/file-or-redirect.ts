@@ -4,6 +4,8 @@
 // a rule, and a cached 301 would hide it.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { withoutFault } from '../../base/fault.ts'
+import type { Resolved, Sites } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import {
@@ -14,16 +16,17 @@ import {
   required,
 } from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
-import { emptyResponse, type IngressResponse } from '../semantics/message.ts'
+import { emptyResponse, fieldValue, type IngressResponse } from '../semantics/message.ts'
 import type { Target } from '../semantics/request-target.ts'
-import { revalidate } from '../sites/file-cache-control.ts'
-import { locate } from '../sites/find-file.ts'
+import { isHashedCode, revalidate } from '../sites/file-cache-control.ts'
+import { isPageForAsset, locate } from '../sites/find-file.ts'
 import { SiteFile } from '../sites/site-file.ts'
 import type { SiteVersions } from '../sites/site-versions.ts'
 import type { SecurityFields } from './rules-and-security-headers.ts'
 import { unfitPath } from './validate-request.ts'
 
 export function fileOrRedirect(
+  sites: Sites,
   versions: SiteVersions,
   resolveFile: ResolveFile,
   securityFieldsOf: SecurityFields,
@@ -39,10 +42,23 @@ export function fileOrRedirect(
     if (known !== undefined) return next({ ...context, file: known })
     const requested = requestedAddress(context)
     const version = versions.versionOf(site)
-    const resolve = (path: string) => resolveFile(context, path)
+    let earlierRoot: string | undefined
+    const resolve = (path: string) =>
+      andThen(resolveFile(context, path), found => {
+        if (found.kind !== 'missing' || named.isPreview || !isHashedCode(path.split('/'))) return found
+        const code = sites.earlierCode?.(named.label, request.filesOf?.root ?? named.root)
+        if (code === undefined) return found
+        return resolveEarlier(versions, code, path, request).then(earlier => {
+          if (earlier !== undefined) earlierRoot = code.root
+          return earlier ?? found
+        })
+      })
+    const isNavigation =
+      fieldValue(request.fields, 'accept')?.includes('text/html') === true &&
+      !isHashedCode(requested.segments)
     // A sign-in service has rules of its own, and may guard "/admin/" but not "/admin".
     const hasDefaultStyle = context.hasAuthService
-    return andThen(locate({ rules, resolve, hasDefaultStyle }, requested), located => {
+    return andThen(locate({ rules, resolve, hasDefaultStyle, isNavigation }, requested), located => {
       if (located.kind === 'origin')
         return context.isInert ? missing(404, required(context, 'target')) : pull(context, located)
       if (located.kind === 'unfit') return unfitPath(located.why)
@@ -52,10 +68,10 @@ export function fileOrRedirect(
           ['Location', located.location],
           ['Cache-Control', revalidate],
         ])
-      // Anybody can invent any number of paths that lead to an error page.
-      const isKept = located.file.status === 200
+      // Anybody can invent any number of paths that lead to an error page. Earlier code expires.
+      const isKept = located.file.status === 200 && !earlierRoot && !isPageForAsset(requested, located.file)
       const file = new SiteFile(located.file, {
-        site: { ...site, label: detachedString(site.label) },
+        site: { ...site, root: earlierRoot ?? site.root, label: detachedString(site.label) },
         segments: requested.segments,
         changes: rules.headers.find(requested),
         securityFields: securityFieldsOf(request),
@@ -64,6 +80,17 @@ export function fileOrRedirect(
       return next({ ...context, file })
     })
   }
+}
+
+/** Earlier code that cannot be fetched counts as missing. */
+async function resolveEarlier(
+  versions: SiteVersions,
+  { root, days }: { readonly root: string; readonly days: readonly number[] },
+  path: string,
+  request: RequestContext['request'],
+): Promise<Resolved | undefined> {
+  const lookups = days.map(async day => versions.resolve(root, `${day}/${path}`, request))
+  return (await Promise.all(lookups).catch(withoutFault))?.find(({ kind }) => kind === 'file')
 }
 
 /** The parts of the URL that the file and its header fields depend on. */

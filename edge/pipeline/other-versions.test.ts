@@ -98,9 +98,10 @@ test('the functions and origins of a version whose publisher is still trusted ge
   )
 })
 
-test('the files of bundlers outlive their version, and files that people have named do not', async () => {
-  const built = 'index-BxK3_a9Q.js chunk-abcdefgh.js logo-C2x_9QPa.png logo-3f9a1c7e.svg inter-DxvK2pq1.woff2'
+test('only hashed code outlives its version', async () => {
+  const built =
+    'index-BxK3_a9Q.js chunk-abcdefgh.js main.3f9a1c7e.wasm site-C2x_9QPa.css inter-DxvK2pq1.woff2'
   for (const name of built.split(' ')) assert.equal(await statusOf({}, { path: `assets/${name}` }), 200, name)
-  const named = 'team-salaries.pdf team-Salaries.csv ada-portrait.jpg scan-20240101.png offer.3f9a1c7e5b.pdf'
+  const named = 'app.js app.3f9a1c7e.js.map logo-C2x_9QPa.png logo-3f9a1c7e.svg offer-BxK3_a9Q.pdf'
   for (const name of named.split(' ')) assert.equal(await statusOf({}, { path: `assets/${name}` }), 404, name)
 })

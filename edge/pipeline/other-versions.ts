@@ -1,5 +1,5 @@
 // Serves the versions of a site that its name does not point to: previews and earlier versions at their own hosts, and
-// hashed files of the previous versions for pages that were opened before a publication.
+// their hashed code where the site's folder of earlier code lacks it, as it does encrypted files.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
@@ -10,7 +10,7 @@ import { type IngressStep, type RequestContext, required } from '../request-cont
 import { discard } from '../semantics/body.ts'
 import { fieldValue, type IngressResponse } from '../semantics/message.ts'
 import { withoutEmptySegments } from '../semantics/request-target.ts'
-import { mayBeHashed } from '../sites/file-cache-control.ts'
+import { isHashedCode } from '../sites/file-cache-control.ts'
 import type { RuleCache } from '../sites/rule-files.ts'
 import { restricts } from '../sites/unguarded-rewrites.ts'
 import { splitVersionLabel } from '../sites/version-hosts.ts'
@@ -103,7 +103,7 @@ export function earlierFiles(sources: EarlierSources): IngressStep {
       const { request } = context
       const site = required(context, 'site')
       const { segments } = required(context, 'target')
-      if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !mayBeHashed(segments)) return response
+      if (site.isPreview || !/^(GET|HEAD)$/.test(request.method) || !isHashedCode(segments)) return response
       const roots = sites.earlierRoots?.(site.label, site.root) ?? []
       if (roots.length === 0) return response
       return findVersion(sources, roots, context).then(root => {

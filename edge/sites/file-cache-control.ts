@@ -30,23 +30,19 @@ export function isHashed(segments: readonly string[]): boolean {
   return hashedFolder.test(path) || hasHexHash(path) || hasShortHash(path)
 }
 
-/**
- * Whether the name of a file that pages load may contain a hash. Such a file outlives its version, so names that people
- * write, such as "team-salaries.pdf", do not count.
- */
-export function mayBeHashed(segments: readonly string[]): boolean {
+const isCodeOrFont = (path: string): boolean => (isCode(path) && !path.endsWith('.map')) || font.test(path)
+
+/** Whether pages load a file of this name: a script, style sheet, font, image or the like. */
+export const isSubresource = (name: string): boolean => isCode(name) || font.test(name) || media.test(name)
+
+/** Whether a file outlives its version. A wrong guess costs less than with `isHashed`, so more names count. */
+export function isHashedCode(segments: readonly string[]): boolean {
   const path = segments.join('/')
-  if (isHashed(segments)) return true
-  const viteHash = viteHashOf(path)
-  if (viteHash !== undefined)
-    return isCode(path) || font.test(path) || isHex(viteHash) || !isWritten(viteHash)
-  const text = /[^/][.-](\w{8,64})$/.exec(stemOf(path))?.[1]
-  if (text === undefined || !(isCode(path) || font.test(path) || media.test(path))) return false
+  if (!isCodeOrFont(path)) return false
+  if (isHashed(segments) || viteHashOf(path) !== undefined) return true
+  const text = /[^/][.-](\w{8,64})$/.exec(stemOf(path))?.[1] ?? ''
   return isHex(text) || (/[A-Z]/.test(text) && /\d[A-Za-z]/.test(text))
 }
-
-const isWritten = (text: string): boolean =>
-  !/[A-Z]/.test(text) || (writtenParts.test(text) && longWord.test(text))
 
 /** Returns the part of a name in which Vite or VitePress would have put a hash. */
 export function viteHashOf(path: string): string | undefined {

@@ -8,6 +8,7 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Resolved } from '../dependencies.ts'
 import { formatPath, parseTarget, withoutEmptySegments } from '../semantics/request-target.ts'
+import { isSubresource } from './file-cache-control.ts'
 import { mediaTypeOf } from './media-types.ts'
 import {
   firstOutcome,
@@ -40,6 +41,8 @@ export interface SiteVersion {
   readonly rules: SiteRules
   /** Whether the site's own URL style is ignored. */
   readonly hasDefaultStyle?: boolean | undefined
+  /** Whether a browser opens the URL as a page. Applications have routes such as /packages/chart.js. */
+  readonly isNavigation?: boolean
   /** `path` is the decoded segments joined by '/'. */
   resolve(path: string): Resolved | Promise<Resolved>
 }
@@ -140,9 +143,17 @@ function applyRule(
   if (outcome.kind !== 'rewrite') return outcome
   const { status, target } = outcome
   return andThen(findPage(site, target), (found): Located | Promise<Located> => {
-    if (found !== undefined) return { kind: 'file', file: withStatus(found, status) }
+    // A browser cannot run the start page of an application, and a cache may keep it in place of the script.
+    const isUnfit = status === 200 && !site.isNavigation && isPageForAsset(address, found)
+    if (found !== undefined && !isUnfit) return { kind: 'file', file: withStatus(found, status) }
     return status === 200 ? notFound(site, address) : { kind: 'missing', status }
   })
+}
+
+export function isPageForAsset({ segments, directory }: RequestedAddress, found: Found | undefined): boolean {
+  return (
+    !directory && isSubresource(segments.at(-1) ?? '') && found?.mediaType.startsWith('text/html') === true
+  )
 }
 
 function findPage(site: SiteVersion, address: Pick<RequestedAddress, 'segments' | 'directory'>): MaybePage {

@@ -15,6 +15,7 @@ import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sit
 import { settingsFiles } from '../../edge/sites/rule-files.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
+import { findEarlierCode } from '../../registry-contract/signed/earlier-code.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { optionsBytesMax } from '../function-files/options-file.ts'
 import type { SiteFiles } from '../site-files.ts'
@@ -156,9 +157,12 @@ export class VersionVisibility {
       const add = (root: string, kind: VersionUse['kind'], by?: string): void =>
         void uses.set(root, [...(uses.get(root) ?? []), { label, kind, live, by }])
       if (live !== undefined) add(live, 'live')
-      for (const { isPreview, at, versions, by } of notesOf(label))
+      for (const { isPreview, at, versions, by } of notesOf(label)) {
+        const code = isPreview ? undefined : findEarlierCode(versions)
+        if (code !== undefined) add(code.root, 'kept', by)
         for (const { root } of versions)
           add(root, !isPreview ? 'kept' : at < convertedAt() ? 'open preview' : 'preview', by)
+      }
     }
     return { uses, zones: new Set(zones()) }
   }

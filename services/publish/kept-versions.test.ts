@@ -5,7 +5,9 @@ import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { Fault } from '../../base/fault.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { versionLabel } from '../../edge/sites/version-hosts.ts'
+import { withCode } from '../../registry-contract/signed/earlier-code.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { noteText } from '../../registry-contract/signed/version-note.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
@@ -46,6 +48,7 @@ async function start(now = () => 2000, previewTtlMs = 60_000) {
     previewTtlMs,
     now,
   }
+  const clockHistory = { hasAge: (at: number, ageMs: number) => at + ageMs <= now() }
   const startEdge = async (number: number, before?: LiveHistory) => {
     const history = new LiveHistory({
       async read(_, root) {
@@ -61,7 +64,7 @@ async function start(now = () => 2000, previewTtlMs = 60_000) {
     const kind = noteKind(rules, (label, added) => trimNotes(rules, notes, label, added))
     const notes: SharedStatements<StoredNote> = await network.start(number).statements.open(kind)
     const wasLive = (label: string, root: string) => history.wasLive(label, root)
-    const kept = new KeptVersions({ ...rules, notes, wasLive })
+    const kept = new KeptVersions({ ...rules, notes, wasLive, clockHistory })
     const find = (root: string) => kept.find('shop', versionLabel(root, 'shop')!)
     const addAll = (...all: VersionNote[]) => all.map(note => kept.add('shop', note))
     return { kept, notes, kind, history, find, addAll }
@@ -222,4 +225,32 @@ test('a key for previews makes isolated previews, and cannot list kept versions'
   assert.deepEqual([kept.isIsolated('shop', draft), kept.isIsolated('shop', earlier)], [true, false])
   name.previewers.pop()
   assert.equal(await find(draft), undefined)
+})
+
+test('earlier code is stored and served for a week after the end of its day', async () => {
+  let now = 3 * dayMs
+  const { kept, name } = await start(() => now)
+  const code = { root: draft, days: [2, 0] }
+  const note = { at: now, isPreview: false, versions: [withCode({ root: live }, code), { root: earlier }] }
+  kept.add('shop', { ...note, signature: owner.signMessageSync(noteText('test', 'shop', note)) })
+  const stateAt = (at: number) => {
+    now = at
+    return [kept.earlierCode('shop', live)?.days, [...kept.roots()].includes(draft)]
+  }
+  assert.deepEqual([kept.earlierRoots('shop', live), kept.earlierCode('shop', earlier)], [[], undefined])
+  assert.deepEqual(stateAt(8 * dayMs - 1), [[2, 0], true])
+  assert.deepEqual(stateAt(8 * dayMs), [[2], true])
+  assert.deepEqual(stateAt(10 * dayMs), [undefined, false])
+  now = 3 * dayMs
+  name.root = await rootOf('not listed')
+  assert.equal(kept.earlierCode('shop', name.root), undefined)
+})
+
+test('a list of release 0.10.0 keeps the code of its versions for a week', async () => {
+  let now = 2000
+  const { kept, addAll } = await start(() => now)
+  addAll(noteOf(owner, false, live, earlier))
+  assert.deepEqual(kept.earlierRoots('shop', live), [earlier])
+  now += 7 * dayMs
+  assert.deepEqual(kept.earlierRoots('shop', live), [])
 })

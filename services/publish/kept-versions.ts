@@ -6,8 +6,15 @@
 // A version runs with secrets, so rights are checked at each request. A preview counts while its signer may make one.
 // An earlier version counts only if the chain shows that an account which is still trusted made it live.
 
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { Fault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
+import {
+  codeKeptMs,
+  type EarlierCode,
+  endOfDay,
+  findEarlierCode,
+} from '../../registry-contract/signed/earlier-code.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import type { Statements } from '../statement-table.ts'
 import {
@@ -31,9 +38,10 @@ export interface KeptVersionsOptions extends NoteRules {
   readonly notes: Statements<StoredNote>
   /** Whether an account that is still trusted made the version live (live-history.ts). */
   readonly wasLive: (label: string, root: string) => Promise<boolean>
+  readonly clockHistory: Pick<ClockHistory, 'hasAge'>
 }
 
-/** A page that was opened this many publications ago still finds its hashed files. */
+/** Bounds the look-ups for a missing script. */
 const earlierMax = 3
 
 export class KeptVersions {
@@ -121,15 +129,36 @@ export class KeptVersions {
     return this.#options.nameOf(label)?.root === root || this.#options.wasLive(label, root)
   }
 
-  /** Returns nothing unless the name points to `root`. Ask `mayRun` before a request goes to one of them. */
+  /** Returns the days that have not expired, or nothing unless the name points to `root`. */
+  earlierCode(label: string, root: string | undefined): EarlierCode | undefined {
+    const { nameOf, clockHistory } = this.#options
+    const code = nameOf(label)?.root === root ? this.listedCode(label) : undefined
+    const days = code?.days.filter(day => !clockHistory.hasAge(endOfDay(day), codeKeptMs)) ?? []
+    return code && days.length > 0 ? { root: code.root, days } : undefined
+  }
+
+  /** As `earlierCode`, even if it has expired. */
+  listedCode(label: string): EarlierCode | undefined {
+    return findEarlierCode(this.#listOf(label)?.versions ?? [])
+  }
+
+  /**
+   * Returns the versions whose code `earlierCode` may lack, or nothing unless the name points to `root`. Ask `mayRun`
+   * before a request goes to one of them.
+   */
   earlierRoots(label: string, root: string): string[] {
-    return this.#options.nameOf(label)?.root === root ? this.earlierVersions(label).slice(0, earlierMax) : []
+    const { nameOf, clockHistory } = this.#options
+    const list = nameOf(label)?.root === root ? this.#listOf(label) : undefined
+    if (list === undefined || clockHistory.hasAge(list.at, codeKeptMs)) return []
+    const { position = list.versions.length } = findEarlierCode(list.versions) ?? {}
+    const roots = list.versions.slice(0, position + 1).map(version => version.root)
+    return roots.filter(one => one !== root).slice(0, earlierMax)
   }
 
   /** Returns the roots of the kept versions without the live one, the newest first. */
   earlierVersions(label: string): string[] {
     const live = this.#options.nameOf(label)?.root
-    const versions = this.notesOf(label).find(note => !note.isPreview)?.versions ?? []
+    const versions = this.#listOf(label)?.versions ?? []
     return versions.flatMap(({ root }) => (root === live ? [] : root))
   }
 
@@ -139,6 +168,8 @@ export class KeptVersions {
       const live = this.#options.nameOf(label)?.root
       const versions = this.notesOf(label).flatMap(note => note.versions)
       for (const root of new Set(versions.map(one => one.root))) if (root !== live) yield root
+      const code = this.earlierCode(label, live)
+      if (code !== undefined) yield code.root
     }
   }
 
@@ -161,6 +192,10 @@ export class KeptVersions {
 
   labels(): string[] {
     return this.#options.notes.labels()
+  }
+
+  #listOf(label: string): VersionNote | undefined {
+    return this.notesOf(label).find(note => !note.isPreview)
   }
 
   #named(label: string, hostLabel: string): FoundVersion[] {

@@ -5,9 +5,11 @@
 
 import { Fault, unlessFault } from '../../base/fault.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
+import { withoutCode } from '../../registry-contract/signed/earlier-code.ts'
 import {
   deletesEarlier,
   keptVersionsMax,
+  type NotedVersion,
   type VersionNote,
 } from '../../registry-contract/signed/noted-versions.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
@@ -69,8 +71,8 @@ export async function openPastLists(
       if (!added.note.isPreview && replaced && isNeeded(replaced.note)) copy(replaced)
       const last = added.note.versions[keptVersionsMax - 1]
       if (added.note.isPreview || !(last?.commit ?? last?.message)) return
-      const copied = listsOf(label).flatMap(({ note }) => note.versions.map(one => JSON.stringify(one)))
-      if (!copied.includes(JSON.stringify(last))) copy(added)
+      const copied = listsOf(label).flatMap(({ note }) => note.versions.map(textOf))
+      if (!copied.includes(textOf(last))) copy(added)
     },
     of: label => listsOf(label).map(({ note }) => note),
     lastRoots(label, present) {
@@ -81,6 +83,7 @@ export async function openPastLists(
   }
 }
 
+const textOf = (version: NotedVersion): string => JSON.stringify(withoutCode(version))
 const rootsOf = ({ versions }: VersionNote): string[] => versions.map(({ root }) => root)
 
 /** Whether earlier files are published again in other words. A further commit of the live files is no publication. */

@@ -48,6 +48,7 @@ import { NameTransactions } from '../../registry-contract/io/wallet/name-transac
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
+import { withCode } from '../../registry-contract/signed/earlier-code.ts'
 import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import { allSites, smokeTestRoot, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { noteText } from '../../registry-contract/signed/version-note.ts'
@@ -467,6 +468,16 @@ describe('an unauthenticated client at a private network', () => {
       const signature = await wallet.sign(noteText(channel.holder.network, 'shop', note))
       const keep = { params: { name: 'shop' }, body: { ...note, signature } }
       await assert.rejects(callEdge(edge, publisherApi.keepVersions, keep), /not a version of your sites/)
+      const list = {
+        ...note,
+        isPreview: false,
+        versions: [withCode({ root }, { root: closedRoot, days: [1] })],
+      }
+      const body = { ...list, signature: await wallet.sign(noteText(channel.holder.network, 'shop', list)) }
+      await assert.rejects(
+        callEdge(edge, publisherApi.keepVersions, { ...keep, body }),
+        /not a version of your sites/,
+      )
       const way = { connect: edge.connect, headers: { authorization: await grant(allSites, versionsRoot) } }
       for (const cid of [...markedBlocks, closedRoot])
         for (const format of ['raw', 'car'])
