@@ -1,6 +1,7 @@
 // The checks of the gate, and the exceptions that an owner states as `CHECK` or `CHECK:PATTERN`.
 
 const fileChecks = [
+  'changed-immutable',
   'ignored-files',
   'image-secrets',
   'leftover-files',

@@ -43,6 +43,7 @@ const kinds: Readonly<Record<Check, string>> = {
   'lfs-pointers': 'incomplete',
   'no-start-page': 'incomplete',
   'unfinished-merge': 'incomplete',
+  'changed-immutable': 'faulty',
   'mistyped-rules': 'faulty',
   'older-commit': 'outdated',
   'other-environment': 'meant for another site',

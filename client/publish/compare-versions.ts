@@ -75,12 +75,26 @@ async function entriesOf(get: GetBlock, folder?: Folder, other?: Folder): Promis
   return entries
 }
 
-/** Returns the changes by path. Faults: content/unsupported, bytes/too-large, and those of `get`. */
-export async function compareVersions(before: SiteTree, after: SiteTree): Promise<FileChange[]> {
+/** Generators write a folder for each page. */
+const hasOnlyPages = (entry: Entry | undefined): boolean =>
+  entry !== undefined &&
+  'links' in entry &&
+  entry.links.every(({ name }) => /\.(html|json|txt|xml)$/.test(name))
+
+/**
+ * Returns the changes by path. `skipsPages` leaves out the subfolders in which `after` has only pages and their data.
+ * Faults: content/unsupported, bytes/too-large, and those of `get`.
+ */
+export async function compareVersions(
+  before: SiteTree,
+  after: SiteTree,
+  { skipsPages = false } = {},
+): Promise<FileChange[]> {
   const changes: FileChange[] = []
   let entries = 0
   const compare = async (path: string, a: Link | undefined, b: Link | undefined): Promise<void> => {
     if (a && b && formatCid(a.cid) === formatCid(b.cid)) return
+    if (skipsPages && path !== '' && hasOnlyPages(await read(after, path, b))) return
     const [left, right] = await Promise.all([read(before, path, a), read(after, path, b)])
     const isRemoved = left && 'sizeBytes' in left
     const isAdded = right && 'sizeBytes' in right

@@ -10,6 +10,7 @@ import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file
 import { graceMs } from '../../registry-contract/names/name-expiry.ts'
 import { publishingRefusal, readRights, type SiteRights } from '../access/rights.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
+import { findChangedImmutable } from '../gate/changed-immutable.ts'
 import { checkFiles, inspectCommit } from '../gate/check-version.ts'
 import { passGate } from '../gate/gate.ts'
 import { checkEnvironment } from '../gate/other-environment.ts'
@@ -17,7 +18,6 @@ import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
 import { describeWeakening } from '../rules/keep-protection.ts'
-import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { planRemovedPages } from '../smoke-test/plan-removed-pages.ts'
 import type { RemovedPage } from '../smoke-test/removed-pages.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -84,10 +84,9 @@ export async function planPublication(
   await checkFiles(site, next, isLive, unasked)
   if (isLive) await checkEnvironment(site, next, unasked)
   if (isLive) await passGate(await inspectCommit(site, commit, request), unasked)
-  const changes = await compareVersions(
-    { root: live === undefined ? undefined : parseCid(live), get: blocks.get },
-    localTree(imported),
-  )
+  const liveTree = { root: live === undefined ? undefined : parseCid(live), get: blocks.get }
+  const changes = await compareVersions(liveTree, localTree(imported))
+  if (isLive && !request.siteKey) await passGate(await findChangedImmutable(changes, liveTree), unasked)
   if (isLive && !isFree) {
     const change = { chain, edges, name: { label: name, contenthash: record.contenthash }, next: imported }
     for (const line of await describeWeakening(request, change))
@@ -95,7 +94,6 @@ export async function planPublication(
   }
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const isSearched = request.findsRemovedPages && isPointed && live !== undefined && !request.siteKey
-  if (isLive) await warnOfChangedImmutable(changes, next, request.onWarning)
   const removedPages = isSearched ? await planRemovedPages(request, edges, name, next) : []
   const expenses = await expensesOf(chain, name, isFree, isPointed)
   const gas = expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)

@@ -10,6 +10,7 @@ import { previews } from '../../edge/sites/environment-file.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { checkPromotion } from '../gate/check-version.ts'
+import { passGate } from '../gate/gate.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
 import type { CommitOptions } from '../gate/older-commit.ts'
 import { checkEnvironment } from '../gate/other-environment.ts'
@@ -18,7 +19,6 @@ import { listPreviews } from '../io/preview-list.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { readProtectedPaths } from '../rules/public-files.ts'
-import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
 import type { VersionFiles } from './import-version.ts'
@@ -98,18 +98,18 @@ export async function switchVersion(
   using compared = readBlocksFrom(session.monitor.live(), session.account.chain)
   using replaced = new ReplacedVersion(owned, compared.get, cid)
   const originWarning = await replaced.keepOrigin(request)
+  const { findings, changes } = await replaced.inspect()
+  await passGate(
+    findings.map(finding => ({ ...finding, isWarning: isReturn })),
+    request,
+  )
   await ensureStored()
-  const goLive = () => session.goLive(owned, cid, ensureStored, { dropEarlier: request.dropEarlier })
+  const goLive = () => session.goLive(owned, cid, ensureStored, { dropEarlier: request.dropEarlier, changes })
   const live = test
     ? await test.deploy({ holders: stored.holders, goLive })
     : { ...(await goLive()), removedPages: [] }
   await notePublished(request.repository, name, { root, commit })
   if (originWarning !== undefined) request.onWarning?.(originWarning)
-  await warnOfChangedImmutable(
-    await replaced.fileChanges(),
-    { root: cid, get: blocks.get },
-    request.onWarning,
-  )
   const switched = { name, root, ...stored, ...live, ...(await replaced.describe()) }
   const undone = cidOf(owned.contenthash)
   if (!isReturn || live.droppedEarlier || undone === undefined || undone === root) return switched

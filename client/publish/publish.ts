@@ -9,7 +9,6 @@ import { passGate } from '../gate/gate.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
 import { notePublished } from '../gate/published-here.ts'
 import { jobTrigger } from '../project/job-trigger.ts'
-import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import type { DataChanges } from './data-changes.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
@@ -39,17 +38,23 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   const inspecting = inspectCommit(liveSiteOf(session, owned.label), commit, request)
   inspecting.catch(() => {})
   const { ensureStored, ...summary } = await upload()
-  await passGate(await inspecting, request)
+  const { findings, changes: changedFiles } = await replaced.inspect()
+  await passGate([...(await inspecting), ...findings], request)
   await ensureStored()
   const live = await test.deploy({
     holders: summary.holders,
     changes,
     prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
     goLive: () =>
-      session.goLive(owned, root, ensureStored, { source: source ?? {}, startedAt, dropEarlier, newKey }),
+      session.goLive(owned, root, ensureStored, {
+        source: source ?? {},
+        startedAt,
+        dropEarlier,
+        newKey,
+        changes: changedFiles,
+      }),
   })
   await notePublished(request.repository, owned.label, commit)
   if (originWarning !== undefined) request.onWarning?.(originWarning)
-  await warnOfChangedImmutable(await replaced.fileChanges(), next, request.onWarning)
   return { ...summary, ...live, ...(await replaced.describe()) }
 }

@@ -58,3 +58,20 @@ test('the undo has the options without which it would be refused', async () => {
   const encrypted = await replace(site, { a: '1' }, { isClearedFirst: true })
   assert.equal(encrypted.undo, 'rollback shop OLD --if-live NEW --make-public')
 })
+
+test('the assets of a site with very many pages are still compared', async () => {
+  const version = (text: string) =>
+    buildFixture({
+      ...Object.fromEntries(Array.from({ length: 1100 }, (_, i) => [`${i}`, { 'index.html': `${text} ${i}` }])),
+      _astro: { [`${text}.js`]: '', 'same.css': text },
+    })
+  const [live, next] = [await version('old'), await version('new')]
+  const name = { label: 'shop', contenthash: contenthashOf(live.root), isClearedFirst: false }
+  using replaced = new ReplacedVersion(name, live.get, next)
+  const { changes, findings } = await replaced.inspect()
+  assert.deepEqual(
+    changes?.map(({ change, path }) => `${change} ${path}`),
+    ['added _astro/new.js', 'removed _astro/old.js', 'changed _astro/same.css'],
+  )
+  assert.deepEqual(findings[0]?.paths, ['_astro/same.css'])
+})

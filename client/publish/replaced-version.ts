@@ -9,6 +9,8 @@ import { realClock } from '../../base/io/clock.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
+import { findChangedImmutable } from '../gate/changed-immutable.ts'
+import type { Finding } from '../gate/gate.ts'
 import type { AsksFirst } from '../operations/question.ts'
 import { keepOrigin } from '../proxy/keep-origin.ts'
 import { readProtection } from '../rules/keep-protection.ts'
@@ -40,6 +42,8 @@ const blocksMax = 1000
 const bytesMax = 32 * 1024 * 1024
 /** How long the comparison may outlast the publication. */
 const graceMs = 1000
+/** How long a publication waits for the changes of assets. */
+const assetsMs = 20_000
 
 export class ReplacedVersion implements Disposable {
   readonly #name: OwnedName
@@ -65,6 +69,14 @@ export class ReplacedVersion implements Disposable {
     this.#comparison = this.#compareFiles().catch(withoutFault)
     // A bug is thrown where they are awaited, which a failed upload prevents.
     void Promise.allSettled([this.#addsProtection, this.#comparison])
+  }
+
+  /** Returns the changes that matter before going live. Those of pages may be missing, and all may be unknown. */
+  async inspect(): Promise<{ changes: FileChange[] | undefined; findings: Finding[] }> {
+    const live = { root: this.#root, get: this.#get }
+    const comparing = this.#comparison.then(all => all ?? this.#compareFiles(true).catch(withoutFault))
+    const changes = await within(realClock, assetsMs, comparing)
+    return { changes, findings: await findChangedImmutable(changes, live) }
   }
 
   /** Returns every change, or undefined if they are unknown. Call it when the publication is otherwise complete. */
@@ -107,7 +119,7 @@ export class ReplacedVersion implements Disposable {
     return this.#get(cid)
   }
 
-  async #compareFiles(): Promise<FileChange[] | undefined> {
+  async #compareFiles(skipsPages = false): Promise<FileChange[] | undefined> {
     const root = this.#root
     const next = this.#next
     if (this.#isSame) return []
@@ -115,6 +127,7 @@ export class ReplacedVersion implements Disposable {
     // The files of an encrypted version are not those of its author.
     if (await isEncrypted(next.root, next.get)) return undefined
     if (root !== undefined && (await isEncrypted(root, this.#get))) return undefined
+    if (skipsPages) return compareVersions({ root, get: this.#get }, next, { skipsPages })
     const isStored = next.get === this.#get
     return compareVersions(
       { root, get: this.#getWithinLimits },

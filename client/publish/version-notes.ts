@@ -23,6 +23,8 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import { lastPublication } from '../team/live-publisher.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { registrationWaiter } from './await-registration.ts'
+import type { FileChange } from './compare-versions.ts'
+import { keepEarlierCode } from './keep-earlier-code.ts'
 import { type Account, cidOf, type OwnedName, requirePointed } from './point-name.ts'
 import type { Delivery } from './store-copies.ts'
 import { readAccess } from './version-access.ts'
@@ -180,6 +182,8 @@ export interface NextLiveVersion {
   readonly newKey?: boolean | undefined
   /** Dates the list, so that an overlapping job can tell which of the two started later. */
   readonly startedAt?: number | undefined
+  /** Differences from the live version, whose removed code stays. */
+  readonly changes?: readonly FileChange[] | undefined
 }
 
 /**
@@ -190,7 +194,7 @@ export interface NextLiveVersion {
 export async function keepVersions(
   session: NoteSession,
   name: OwnedName,
-  { root, source, dropEarlier, newKey, startedAt }: NextLiveVersion,
+  { root, source, dropEarlier, newKey, startedAt, changes }: NextLiveVersion,
   { notes, listedAt, isEarly }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
   const live = cidOf(name.contenthash)
@@ -208,7 +212,11 @@ export async function keepVersions(
   const given = source ?? (known && withAuthor(session, name.label, known, notes))
   const { branch: _, ...first } = { ...(root === live ? republished(kept, root, given) : given), root }
   // See `deletesEarlier` for the repeated root.
-  const versions = [first, ...(isDeleted ? [{ root }] : isDropped ? [] : earlier)].slice(0, keptVersionsMax)
+  const listed = [first, ...(isDeleted ? [{ root }] : isDropped ? [] : earlier)].slice(0, keptVersionsMax)
+  const versions =
+    isDeleted || isDropped || live === undefined
+      ? listed
+      : await keepEarlierCode(session, listed, { name: name.label, live, kept, changes })
   const at = timeAfter([last?.at ?? 0, ...listedAt], startedAt ?? Date.now())
   const condition = isEarly ? { listedAt: Math.max(0, ...listedAt) } : {}
   const sent = await sendNote(session, name.label, { at, isPreview: false, versions }, condition).catch(

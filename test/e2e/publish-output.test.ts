@@ -157,17 +157,22 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.deepEqual(await origins(), [])
   })
 
-  test('a dry run, promote and rollback warn of a changed immutable file', async () => {
+  test('a changed immutable file stops a publication, a dry run and a promotion, and no rollback', async () => {
     const script = join(network.folder, 'site', 'app.3f9a1c2b.js')
     await writeFile(script, 'one')
     await succeed('publish site shop')
     await writeFile(script, 'two')
     await succeed('publish site shop --preview')
-    for (const args of ['publish site shop --dry-run', 'promote shop', 'rollback shop']) {
+    for (const args of ['publish site shop --yes', 'publish site shop --dry-run', 'promote shop']) {
       const { code, stderr } = await run(args)
-      assert.equal(code, 0, stderr)
-      assert.match(stderr, /immutable have changed: app\.3f9a1c2b\.js/, args)
+      assert.equal(code, 1, stderr)
+      assert.match(stderr, /immutable have changed: app\.3f9a1c2b\.js.*new name.*"changed-immutable:/s, args)
     }
+    await succeed('promote shop --allow changed-immutable:/app.3f9a1c2b.js')
+    const { code, stderr } = await run('rollback shop')
+    assert.equal(code, 0, stderr)
+    assert.match(stderr, /immutable have changed: app\.3f9a1c2b\.js/)
+    await writeFile(script, 'one')
   })
 
   test('an interrupted first publication does not find its guessed name taken', async () => {

@@ -1,0 +1,43 @@
+// Finds changed files that browsers do not request again.
+
+import type { CID } from 'multiformats/cid'
+import { fileText } from '../../base/bytes.ts'
+import { withoutFault } from '../../base/fault.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import { privateFolder } from '../../content/private-files.ts'
+import { isHashed } from '../../edge/sites/file-cache-control.ts'
+import { headersBytesMax, parseHeaders } from '../../edge/sites/headers.ts'
+import { settingsFiles } from '../../edge/sites/rule-files.ts'
+import { readSiteFile } from '../io/read-blocks-from-edges.ts'
+import type { FileChange } from '../publish/compare-versions.ts'
+import type { Finding } from './gate.ts'
+
+/** Named after the hash of another file. A source map changes with each comment, and gzip records the time. */
+const derived = /\.(map|gz|br|zst|LICENSE\.txt)$/
+/** Nuxt sends the number of its latest build as immutable for a second. */
+const briefMaxAge = /\bmax-age=\d{1,3}\b/i
+
+export async function findChangedImmutable(
+  changes: readonly FileChange[] | undefined,
+  live: { readonly root: CID | undefined; readonly get: GetBlock },
+): Promise<Finding[]> {
+  const changed = changes
+    ?.flatMap(({ change, path }) => (change === 'changed' ? path : []))
+    .filter(path => !derived.test(path) && !settingsFiles.includes(path))
+    .filter(path => !path.startsWith(`${privateFolder}/`))
+  if (!changed?.length || live.root === undefined) return []
+  const bytes = await readSiteFile(live.get, live.root, '_headers', headersBytesMax).catch(withoutFault)
+  const { headers } = parseHeaders(bytes ? fileText(bytes) : '')
+  const paths = changed.filter(path => {
+    const segments = path.split('/')
+    const own = headers.find({ segments })
+    if (!own?.without.has('cache-control')) return isHashed(segments)
+    const value = own.set.filter(([name]) => name.toLowerCase() === 'cache-control').join()
+    return /\bimmutable\b/i.test(value) && !briefMaxAge.test(value)
+  })
+  const what = 'Files that browsers cache as immutable have changed'
+  const advice =
+    'Earlier visitors would keep the old content. Give each file a new name, and update the links to it. ' +
+    'If a name only looks like a hash, also set Cache-Control for it in _headers.'
+  return paths.length > 0 ? [{ check: 'changed-immutable', what, paths, advice }] : []
+}
