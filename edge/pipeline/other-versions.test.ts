@@ -14,12 +14,16 @@ interface Circumstances {
   /** Whether the publisher of the earlier version may still publish. */
   readonly mayRun?: boolean
   readonly path?: string
+  /** Whether the file is in the earlier code, and the live version lacks its folder. */
+  readonly isEarlierCode?: boolean
 }
 
 /** Requests a file that only the earlier version has. */
 async function statusOf(others: Record<string, string>, circumstances: Circumstances = {}) {
   const { isOfTeam = true, table, mayRun = false, path: requested = hashed } = circumstances
   const files: Record<string, string> = { [requested]: 'file', ...others }
+  const { isEarlierCode } = circumstances
+  if (isEarlierCode) files[`7/${requested}`] = 'file'
   const ingress = createIngress({
     suffixes: ['inxt'],
     ownHosts: [],
@@ -30,7 +34,7 @@ async function statusOf(others: Record<string, string>, circumstances: Circumsta
       resolve: async (root, path) =>
         root === 'earlier' && path in files
           ? { kind: 'file', cid: path, sizeBytes: files[path]!.length }
-          : path === 'assets'
+          : path === 'assets' && !isEarlierCode
             ? { kind: 'directory', cid: path }
             : { kind: 'missing' },
       async *read(_root, cid) {
@@ -45,7 +49,8 @@ async function statusOf(others: Record<string, string>, circumstances: Circumsta
     },
     sites: {
       find: () => ({ root: 'live', sequence: 2 }),
-      earlierRoots: () => ['earlier'],
+      earlierCode: () => (isEarlierCode ? { root: 'earlier', days: [9, 7] } : undefined),
+      earlierRoots: () => (isEarlierCode ? [] : ['earlier']),
       mayRun: async () => mayRun,
       keepsFiles: () => isOfTeam,
     },
@@ -104,4 +109,9 @@ test('only hashed code outlives its version', async () => {
   for (const name of built.split(' ')) assert.equal(await statusOf({}, { path: `assets/${name}` }), 200, name)
   const named = 'app.js app.3f9a1c7e.js.map logo-C2x_9QPa.png logo-3f9a1c7e.svg offer-BxK3_a9Q.pdf'
   for (const name of named.split(' ')) assert.equal(await statusOf({}, { path: `assets/${name}` }), 404, name)
+})
+
+test('earlier code is found in any of its days, also below a folder that the site has lost', async () => {
+  assert.equal(await statusOf({}, { isEarlierCode: true }), 200)
+  assert.equal(await statusOf({}, { isEarlierCode: true, path: 'assets/logo-3f9a1c7e.svg' }), 404)
 })

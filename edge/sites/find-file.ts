@@ -8,7 +8,7 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Resolved } from '../dependencies.ts'
 import { formatPath, parseTarget, withoutEmptySegments } from '../semantics/request-target.ts'
-import { isSubresource } from './file-cache-control.ts'
+import { isHashedCode, isSubresource } from './file-cache-control.ts'
 import { mediaTypeOf } from './media-types.ts'
 import {
   firstOutcome,
@@ -127,11 +127,12 @@ function ruleOrError(site: SiteVersion, address: RequestedAddress): Located | Pr
 
 /**
  * Applications have any number of paths below a folder that the site lacks, such as /api/. One look-up, whose result
- * is kept, rules them all out. A name beyond ASCII may exist in another form (`findOtherForm`).
+ * is kept, rules them all out. A name beyond ASCII may exist in another form (`findOtherForm`). Hashed code
+ * outlives its folder.
  */
 function mayHavePage({ resolve }: SiteVersion, { segments }: RequestedAddress): boolean | Promise<boolean> {
   const [first] = segments
-  if (segments.length < 2 || /[^\x20-\x7e]/.test(first!)) return true
+  if (segments.length < 2 || /[^\x20-\x7e]/.test(first!) || isHashedCode(segments)) return true
   return andThen(resolve(first!), ({ kind }) => kind === 'directory')
 }
 
