@@ -62,7 +62,9 @@ test('the undo has the options without which it would be refused', async () => {
 test('the assets of a site with very many pages are still compared', async () => {
   const version = (text: string) =>
     buildFixture({
-      ...Object.fromEntries(Array.from({ length: 1100 }, (_, i) => [`${i}`, { 'index.html': `${text} ${i}` }])),
+      ...Object.fromEntries(
+        Array.from({ length: 1100 }, (_, i) => [`${i}`, { 'index.html': `${text} ${i}` }]),
+      ),
       _astro: { [`${text}.js`]: '', 'same.css': text },
     })
   const [live, next] = [await version('old'), await version('new')]
