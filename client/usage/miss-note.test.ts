@@ -23,6 +23,7 @@ test('each miss has the first obstacle as its reason, and no value of a credenti
     const fields: Field[] = [...head, ['Cache-Status', `inxt; fwd=${how}`]]
     assert.equal(missReasonOf(sent, { status: 200, fields }), wanted)
   }
+  assert.equal(missReasonOf([cookie], { status: 200, fields: [] }, true), 'cookie sid')
   assert.equal(missReasonOf([], { status: 404, fields: [] }), 'status')
 })
 

@@ -20,5 +20,11 @@ const kindOfType = memoized((value): AssetKind | false => {
   return type.startsWith('image/') ? 'picture' : downloadType.test(type) && 'download'
 })
 
-export const assetKindOf = (fields: readonly Field[]): AssetKind | false =>
-  kindOfType(fieldValue(fields, 'content-type') ?? '')
+/** Many web servers know no type for fonts, and send their default. */
+const defaultType = /^(application\/octet-stream|text\/plain)\b/
+const fontPath = /^[^?]*\.([ot]tf|woff2?)(\?|$)/
+
+export function assetKindOf(fields: readonly Field[], target: string): AssetKind | false {
+  const type = fieldValue(fields, 'content-type') ?? ''
+  return defaultType.test(type) && fontPath.test(target) ? 'code' : kindOfType(type)
+}

@@ -71,7 +71,11 @@ test('cookies of analytics name no user, split no variant, and reach the origin'
   const isHit = async (cookie: string) => /; hit/.test((await get('/', ['Cookie', cookie])).how!)
   await get('/', ['Cookie', '_ga=GA1.1.1']).then(nextTurn)
   assert.equal(fieldValue(forwarded[0]!.fields, 'cookie'), '_ga=GA1.1.1')
-  for (const cookie of ['_ga=GA1.1.2; _ga_X1=GS2.1$o1', '_pk_id.1.ab12=3;_fbp=fb.1;', 'sbjs_first=a%7Cb'])
+  for (const cookie of [
+    '_ga=GA1.1.2; _ga_X1=GS2.1$o1',
+    '_pk_id.1.ab12=3;_fbp=fb.1;',
+    'sbjs_first=a%7Cb; hubspotutk=1; _gac_UA-1=2',
+  ])
     assert.equal(await isHit(cookie), true, cookie)
   assert.match((await get('/')).how!, /; hit/)
   for (const cookie of ['_ga=1; sid=a', '_ga=1, sid=a', '_ga=1 sid=a', '_game=1', 'a_ga=1', '_ga'])

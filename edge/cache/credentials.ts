@@ -48,8 +48,8 @@ export const fieldKindOf = memoized((name): 'cookie' | 'secret' | 'custom' | 'pl
 
 /** Cookies of Google Analytics and Ads, Meta, Matomo, Hotjar, Clarity, Bing, HubSpot and Sourcebuster. */
 const analyticsNames =
-  '_ga(_\\w+)?|_gid|_gat(_[\\w-]+)?|_gcl_\\w+|__utm[abctvz]|_fb[cp]|_pk_(id|ses|ref)[.\\w]+|_hj\\w+|_cl[cs]k|' +
-  '_uet[sv]id|__hs(tc|sc|src)|sbjs_\\w+'
+  '_ga(_\\w+)?|_gid|_ga[ct](_[\\w-]+)?|_gcl_\\w+|__utm[abctvz]|_fb[cp]|_pk_(id|ses|ref)[.\\w]+|_hj\\w+|_cl[cs]k|' +
+  '_uet[sv]id|__hs(tc|sc|src)|hubspotutk|sbjs_\\w+'
 /** Some servers also begin a further cookie at a space or a comma. */
 const analyticsCookie = new RegExp(`^(${analyticsNames})=[^\\s,]*$`)
 

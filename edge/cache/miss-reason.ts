@@ -25,12 +25,13 @@ const wayOf = memoized(all => {
 export function missReasonOf(
   request: readonly Field[],
   response: Response,
+  hasRuleLifetime = false,
 ): MissReason | `${MissReason} ${string}` {
   const { status, fields } = response
   if (forbidsStoring(controlOf(fields))) return 'private'
   if (hasField(fields, 'set-cookie')) return 'sets-cookie'
   const freshness = freshnessOf(response, { requestedAt: 0, receivedAt: 0 }, noHeuristic)
-  const hasLifetime = isOffered({ status, fields, freshness }, {})
+  const hasLifetime = (hasRuleLifetime && status < 300) || isOffered({ status, fields, freshness }, {})
   if (!hasLifetime) return status < 300 || status === 304 ? 'no-lifetime' : 'status'
   const way = wayOf(fieldValue(fields, 'cache-status') ?? '')
   const [credential] = way === 'stored' ? [] : credentialsOf(request)

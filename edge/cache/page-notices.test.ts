@@ -61,22 +61,32 @@ test('a page that is withdrawn at an edge without a copy does not return at anot
   }
 })
 
-test('a removed page ends at once, and a refused one after its next use', async () => {
-  for (const [status, wanted] of [
-    [410, 410],
-    [403, 'old hit'],
-  ] as const) {
-    const { origin, visit, send } = await twoEdges()
-    origin.status = status
-    await send({})
-    assert.deepEqual([await visit(), await visit()], [wanted, status])
+test('a fresh copy of a withdrawn page is not served, whether the origin works or fails', async () => {
+  for (const status of [410, 403])
+    for (const later of [status, 503]) {
+      const { origin, visit, send } = await twoEdges()
+      origin.status = status
+      await send({})
+      origin.status = later
+      assert.deepEqual([await visit(), await visit()], [later, later])
+    }
+})
+
+test('beyond the allowance, a fresh copy is served once more', async () => {
+  for (const later of [403, 503]) {
+    const { origin, pages, visit, send } = await twoEdges()
+    origin.status = 403
+    for (const path of pages) await send({}, path)
+    origin.status = later
+    assert.deepEqual([await visit('/29'), await visit('/29')], ['old hit', later])
   }
 })
 
-test('a blocked visitor takes neither hits nor stale copies from the readers of another edge', async () => {
+test('a blocked visitor costs the readers of another edge ten hits, and no stale copy', async () => {
   const { pages, visit, send, outage } = await twoEdges()
-  for (const path of pages) await send({ client: blocked, fields: [reload] }, path)
-  for (const path of pages) assert.equal(await visit(path), 'old hit')
+  for (let round = 0; round < 3; round++)
+    for (const path of pages) await send({ client: blocked, fields: [reload] }, path)
+  for (const [i, path] of pages.entries()) assert.equal(await visit(path), i < 10 ? 'old' : 'old hit')
   outage()
   for (const path of pages) assert.equal(await visit(path), 'old')
 })

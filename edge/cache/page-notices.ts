@@ -43,12 +43,12 @@ export function noticeReader(now: () => number): (cache: SiteCache, notice: Page
     // Scanners cause a withdrawal of every page that they do not find.
     for (const key of kind === 'changed' ? keys : affected) noteChange(cache, key, now())
     if (affected.length === 0) return
-    const mayOutdate = kind !== 'doubted' && limiter.take(client, now())
+    const mayOutdate = limiter.take(client, now())
     for (const key of affected) {
-      if (kind === 'changed') {
-        if (mayOutdate) store.amend(key, { isChanged: true })
-      } else if (mayOutdate) store.invalidate(key)
-      else store.amend(key, { isDoubted: true })
+      if (!mayOutdate) {
+        if (kind !== 'changed') store.amend(key, { isDoubted: true })
+      } else if (kind === 'removed') store.invalidate(key)
+      else store.amend(key, { isChanged: true, ...(kind === 'doubted' && { isDoubted: true }) })
     }
   }
 }

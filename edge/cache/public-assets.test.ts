@@ -12,7 +12,11 @@ const picture = (text: string) => ({ text, fields: [week, typed('image/png')] })
 const script = (text: string) => ({ text, fields: [week, typed('text/javascript')] })
 
 test('a public asset is cached although every visitor has a session', async () => {
-  for (const [path, file] of Object.entries({ '/a.js?ver=6.7': script('code'), '/logo': picture('logo') })) {
+  for (const [path, file] of Object.entries({
+    '/a.js?ver=6.7': script('code'),
+    '/logo': picture('logo'),
+    '/a.ttf': { text: 'font', fields: [week, typed('application/octet-stream')] },
+  })) {
     const { visit, forwarded, bugs } = fileServer(() => file)
     const hits = []
     for (const user of ['a', 'a', 'b', 'c']) hits.push((await visit(path, session(user))).isHit)

@@ -77,7 +77,8 @@ export class PublicAssets {
   /** Takes the origin's response to a user, and compares it in the background if it may be a public asset. */
   examine(asked: AssetRequest, response: IngressResponse): IngressResponse {
     const { key, request } = asked
-    const kind = (response.status === 200 || response.status === 206) && assetKindOf(response.fields)
+    const kind =
+      (response.status === 200 || response.status === 206) && assetKindOf(response.fields, request.target)
     // The edge of the visitor compares for itself.
     if (!kind || request.fromEdge) return response
     const stranger = asStranger(request)

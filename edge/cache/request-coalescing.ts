@@ -221,6 +221,9 @@ export class RequestCoalescer {
     const asEdge: FetchFromOrigin = (changes, ...rest) =>
       fetchOrigin({ ...changes, client: standInAddress }, ...rest)
     const outcome = await this.#run(flight, request, asEdge, new Canceller(), isShared)
+    // A page that may be withdrawn must not be served for as long as the origin fails.
+    if (seen?.freshness.isDoubted && outcome.kind === 'passed' && isError(outcome.response.status))
+      store.amend(key, { isChanged: true })
     const isUseful =
       outcome.kind === 'stored' &&
       (await outcome.kept) !== false &&

@@ -15,9 +15,9 @@ export interface Freshness extends Control {
   /** `corrected_initial_age` (§4.2.3) at `receivedAt`. */
   readonly initialAgeMs: number
   readonly receivedAt: number
-  /** Another edge has forwarded a change of the page since. The response may still replace an error. */
+  /** Another edge has reported news of the page since, so the origin must be asked first. */
   readonly isChanged?: true
-  /** Another edge has seen a refusal since. The response is renewed at its next use, and is never served stale. */
+  /** Another edge has seen a refusal since. The response is renewed at its next use, and replaces no error. */
   readonly isDoubted?: true
 }
 

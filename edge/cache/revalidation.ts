@@ -71,7 +71,11 @@ export function conditionsFor(stored: readonly Field[]): Field[] | undefined {
 
 /** Like `conditionsFor`, but without the date, which an origin also confirms for any older file. */
 export function tagConditionFor(stored: readonly Field[]): Field[] | undefined {
-  return conditionsFor(stored.filter(([name]) => isNamed(name, 'etag')))
+  const tag = fieldLines(stored, 'etag')[0]
+  if (tag === undefined) return undefined
+  // Apache adds the coding to a tag when it compresses, and then confirms only the tag without it.
+  const plain = hasField(stored, 'content-encoding') ? tag.replace(/-(gzip|br)"$/, '"') : tag
+  return [['If-None-Match', plain === tag ? tag : `${tag}, ${plain}`]]
 }
 
 /**

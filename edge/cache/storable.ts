@@ -62,7 +62,7 @@ export function storable(exchange: Exchange): boolean {
 export function isTaggedFile(exchange: Exchange): boolean {
   const { status, fields } = exchange.response
   if (status !== 200 || !hasField(fields, 'etag') || fields.some(isCookie)) return false
-  const isFile = hasField(fields, 'last-modified') || assetKindOf(fields) !== false
+  const isFile = hasField(fields, 'last-modified') || assetKindOf(fields, exchange.request.target) !== false
   return isFile && !isForbidden(exchange) && !isKnown(exchange)
 }
 

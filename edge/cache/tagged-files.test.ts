@@ -93,3 +93,12 @@ test('a file without a lifetime is not fetched further once its visitor has left
   for (let turn = 0; turn < 50; turn++) await nextTurn()
   assert(sent < 3, `${sent}`)
 })
+
+test('a file that Apache has compressed is confirmed by its tag without the coding', async () => {
+  const { get } = createTestCache(({ fields }) => ({
+    ...respond('coded', typed('text/css'), ['ETag', '"1-gzip"'], ['Content-Encoding', 'gzip']),
+    ...(fieldValue(fields, 'if-none-match')?.split(', ').includes('"1"') && { status: 304 }),
+  }))
+  await get('/a.css').then(nextTurn)
+  assert.match((await get('/a.css')).how!, /fwd-status=304/)
+})

@@ -35,7 +35,8 @@ export function readForUser(cache: Cache, read: CacheRead): Answer {
   const { copy, stranger } = found
   const isFresh = useOf(copy.freshness, stranger.fields, now()) !== 'validate'
   // Guests often have sessions too, and get a sample of a book or film where members get all of it.
-  if (isFresh && assetKindOf(copy.fields) !== 'download') return readAsStranger(cache, read, found)
+  if (isFresh && assetKindOf(copy.fields, stranger.target) !== 'download')
+    return readAsStranger(cache, read, found)
   const isSlice = copy.key !== read.key
   if ((isSlice && !isFresh) || read.request.method !== 'GET' || wantsOnlyCached(stranger.fields))
     return readFromOrigin(cache, read)

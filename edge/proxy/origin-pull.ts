@@ -137,7 +137,7 @@ function changesFor(
   { path, alias }: OriginTarget,
   knowsPurges: PurgeKnowledge,
 ): OriginChanges {
-  const { method, fields, addedFields, check, fromEdge } = context.request
+  const { method, fields, addedFields, check, fromEdge, trace } = context.request
   const { text: publicTarget, segments } = required(context, 'target')
   const plain = { target: path, fields, proxied: { publicTarget, alias } }
   if (method !== 'GET' && method !== 'HEAD')
@@ -145,7 +145,9 @@ function changesFor(
   if (addedFields?.length || check !== undefined)
     return { ...plain, proxied: { publicTarget, alias, bypassesCache: true } }
   const rule = context.rules?.proxy?.cacheRuleFor(segments)
-  const changes = rule === undefined ? plain : applyCacheRule(rule, plain, fromEdge !== undefined)
+  const changes: OriginChanges =
+    rule === undefined ? plain : applyCacheRule(rule, plain, fromEdge !== undefined)
+  if (trace && changes.proxied.forStrangers?.lifetimeS) trace.missedRuleLifetime = true
   if (knowsPurges === true) return changes
   // The first of two equal directives counts.
   const control = knowsPurges === false ? 'no-cache' : `max-age=${cutOffAgeS}`

@@ -83,6 +83,8 @@ export interface RequestTrace {
   failure: string | undefined
   /** Whether the request had to wait for its turn at the origin. */
   wasQueued: boolean
+  /** Whether a cache rule would have given the response a lifetime, but for the request's credentials. */
+  missedRuleLifetime: boolean
   /** Set if the client left before the response: 'failed' if it had waited long for a page. */
   departure: 'early' | 'failed' | undefined
   /** Status for statistics and the log if a page has failed in spite of the status that was sent. */
@@ -101,6 +103,7 @@ export function emptyTrace(): RequestTrace {
     originMs: undefined,
     failure: undefined,
     wasQueued: false,
+    missedRuleLifetime: false,
     departure: undefined,
     failedStatus: undefined,
     waitedMs: undefined,

@@ -159,7 +159,7 @@ export class TrafficCounter {
       // RFC 9211: a cache that forwarded a request says `fwd`.
       else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++
       else if (result !== 'function' && result !== 'file' && request?.method === 'GET') {
-        const reason = missReasonOf(request.fields, response)
+        const reason = missReasonOf(request.fields, response, trace?.missedRuleLifetime)
         this.#add(details.miss, reason)
         if (reason === 'no-lifetime' && result !== 'bypass' && isAssetPath(path)) sums.uncachedAssets++
       }
