@@ -3,14 +3,12 @@
 //
 // An installed package runs the JavaScript that was built from the sources, and so does a checkout whose sources are
 // still the same (`npm install` builds them). Otherwise the checkout runs its TypeScript directly. All need Node.js 26.
-// With an older one, this file hands over to the Node.js that npm installed beside the package.
 
 import module from 'node:module'
 
 // An `import` of a built-in module also loads the parts that Node.js would load only on demand.
 const require = module.createRequire(import.meta.url)
-const { existsSync, readFileSync, statSync } = require('node:fs')
-const { constants } = require('node:os')
+const { existsSync, statSync } = require('node:fs')
 const { dirname, join } = require('node:path')
 const { fileURLToPath } = require('node:url')
 
@@ -20,16 +18,15 @@ const majorMin = 26
 const built = ['../dist/cli/main.js', './main.js']
 const sources = './main.ts'
 
-/** Number of the pipe that ends when an older Node.js, which started this process, is gone. */
-const launcherPipe = process.env.INXT_LAUNCHER_PIPE
-
+if (Number.parseInt(process.versions.node, 10) < majorMin) {
+  console.error(`inxt needs Node.js ${majorMin} or newer. This is Node.js ${process.versions.node}.`)
+  console.error('Install it from https://nodejs.org/en/download.')
+  process.exit(1)
+}
 if (['npx', 'start'].includes(process.env.npm_lifecycle_event)) stopWithShell()
-if (Number(process.versions.node.split('.')[0]) >= majorMin) {
-  if (launcherPipe !== undefined) endWithLauncher(Number(launcherPipe))
-  cacheCompiledCode()
-  const programs = (await usesSources()) ? [sources] : built
-  await import(programs.find(path => existsSync(new URL(path, import.meta.url))))
-} else handOver()
+cacheCompiledCode()
+const programs = (await usesSources()) ? [sources] : built
+await import(programs.find(path => existsSync(new URL(path, import.meta.url))))
 
 /**
  * Keeps compiled code on disk, which shortens a start and saves memory: in the installation, or in the user's cache if
@@ -77,41 +74,6 @@ function buildPages() {
     console.error('warning: the dashboard page may be outdated, because its build failed. Run `npm install`.')
 }
 
-function handOver() {
-  const installed = installedNode()
-  const isMusl =
-    existsSync('/proc/self/maps') && readFileSync('/proc/self/maps', 'utf8').includes('/ld-musl-')
-  if (installed === undefined || isMusl)
-    console.error(`inxt needs Node.js ${majorMin} or newer. This is Node.js ${process.versions.node}.`)
-  if (isMusl) {
-    console.error('This system has musl, as Alpine does, and the Node.js that npm installs needs glibc.')
-    console.error(
-      `Install Node.js ${majorMin} of this system to publish, or use Debian or Ubuntu for an edge.`,
-    )
-    process.exit(1)
-  }
-  if (installed === undefined) {
-    console.error(
-      'npm installs a suitable one as an optional dependency on Linux and Windows; none was found.',
-    )
-    console.error(`Install Node.js ${majorMin}, or run \`npm install\` again without --omit=optional.`)
-    process.exit(1)
-  }
-  const words = [fileURLToPath(import.meta.url), ...process.argv.slice(2)]
-  // Node.js 22.15 and later can become the other program, so that no second process remains.
-  if (process.execve && process.platform !== 'win32')
-    process.execve(installed, [installed, ...words], process.env)
-  const { spawn } = require('node:child_process')
-  const child = spawn(installed, words, {
-    stdio: ['inherit', 'inherit', 'inherit', 'pipe'],
-    env: { ...process.env, INXT_LAUNCHER_PIPE: '3' },
-  })
-  // A terminal sends Ctrl-C to both processes, and the child decides when to end. Other signals are passed on.
-  process.on('SIGINT', () => {})
-  for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  child.on('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal]))
-}
-
 /**
  * npm starts programs through a shell, and passes signals on to the shell only. That ends, and this process would run
  * on without anybody who can stop it.
@@ -124,30 +86,4 @@ function stopWithShell() {
     process.kill(process.pid, 'SIGTERM')
   }
   const timer = setInterval(check, 500).unref()
-}
-
-/**
- * Whoever kills the launcher means this process, and may start it again at once with the same folder and ports. So it
- * is killed too, without the time that SIGTERM allows.
- */
-function endWithLauncher(descriptor) {
-  delete process.env.INXT_LAUNCHER_PIPE
-  // For base/io/shutdown-signal.ts, and not for the children of this process.
-  process.env.INXT_LAUNCHED = `${process.pid}`
-  const { Socket } = require('node:net')
-  const pipe = new Socket({ fd: descriptor })
-  pipe.on('error', () => {})
-  pipe.on('close', () => process.kill(process.pid, 'SIGKILL'))
-  pipe.resume().unref()
-}
-
-function installedNode() {
-  const platform = process.platform === 'win32' ? 'win' : process.platform
-  try {
-    const name = `node-${platform}-${process.arch}/package.json`
-    const folder = dirname(require.resolve(name))
-    return [join(folder, 'bin', 'node'), join(folder, 'bin', 'node.exe')].find(existsSync)
-  } catch {
-    return undefined
-  }
 }

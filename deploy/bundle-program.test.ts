@@ -139,7 +139,12 @@ test('the SBOM of a release lists the versions that are in its folder', () => {
     writeFileSync(file, JSON.stringify(content))
   }
   assert.deepEqual(
-    releaseSbom(release.path).components.map(({ purl }) => purl),
-    [sbom.components[0]!.purl, 'pkg:npm/pino@99.0.0', 'pkg:npm/%40pinojs/redact@98.0.0'],
+    releaseSbom(release.path, '26.1.0').components.map(({ purl }) => purl),
+    [
+      sbom.components[0]!.purl,
+      'pkg:npm/pino@99.0.0',
+      'pkg:npm/%40pinojs/redact@98.0.0',
+      'pkg:generic/node@26.1.0',
+    ],
   )
 })

@@ -2,22 +2,33 @@
 // files for Compose and Kubernetes, and SHA256SUMS. `npm run bundle` builds only one archive, which the Ansible role
 // and the container image install.
 //
-//   npm run release -- [--arch x64|arm64] [--out FOLDER]
-//   npm run bundle -- [--arch x64|arm64] [--out FOLDER]
+//   npm run release -- [--arch x64|arm64] [--node FOLDER|URL] [--out FOLDER]
+//   npm run bundle -- [--arch x64|arm64] [--node FOLDER|URL] [--out FOLDER]
+//
+// An archive gets the Node.js that runs this script. For the other architecture, or with --node, it gets the one of an
+// official archive.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { isFault } from '../base/fault.ts'
 import { assembleRelease } from '../cli/commands/upgrade/assemble-release.ts'
+import { installedNode, type NodeRuntime } from '../cli/commands/upgrade/node-runtime.ts'
 import packageJson from '../package.json' with { type: 'json' }
 import { packContainerFiles } from './container-files.ts'
 import { packDebian } from './debian-package.ts'
+import { officialNode } from './official-node.ts'
 import { releaseSbom } from './sbom.ts'
 
 const { values } = parseArgs({
-  options: { arch: { type: 'string' }, out: { type: 'string' }, release: { type: 'boolean' } },
+  options: {
+    arch: { type: 'string' },
+    node: { type: 'string' },
+    out: { type: 'string' },
+    release: { type: 'boolean' },
+  },
 })
 const { version } = packageJson
 const root = join(import.meta.dirname, '..')
@@ -39,18 +50,27 @@ if (spawnSync(process.execPath, addOns, { stdio: 'inherit' }).status !== 0)
   fail(`Install the compiler. \`npm run release -- --arch ${process.arch}\` needs only g++.`)
 
 const work = mkdtempSync(join(tmpdir(), 'inxt-bundle-'))
+
+function nodeFor(arch: string): Promise<NodeRuntime> {
+  if (arch === process.arch && values.node === undefined) return installedNode(process.execPath)
+  return officialNode(values.node ?? `https://nodejs.org/dist/${process.version}`, arch, work)
+}
+
 try {
+  const nodes = new Map<string, NodeRuntime>()
+  for (const arch of architectures) nodes.set(arch, await nodeFor(arch))
   const files = join(work, 'files')
   mkdirSync(files)
   execFileSync('npm', ['pack', '--pack-destination', files], { cwd: root, stdio: 'inherit' })
   const tarball = join(files, `inxt-${version}.tgz`)
-  for (const arch of architectures) {
+  for (const [arch, node] of nodes) {
     const name = `inxt-${version}-linux-${arch}`
-    await assembleRelease(tarball, join(work, name), arch)
+    await assembleRelease(tarball, join(work, name), arch, node)
     const rights = ['--owner=0', '--group=0', '--mode=u=rwX,go=rX']
     execFileSync('tar', [...rights, '-czf', join(files, `${name}.tar.gz`), '-C', work, name])
     if (values.release) {
-      writeFileSync(join(files, `${name}.cdx.json`), JSON.stringify(releaseSbom(join(work, name)), null, 2))
+      const sbom = releaseSbom(join(work, name), node.version)
+      writeFileSync(join(files, `${name}.cdx.json`), JSON.stringify(sbom, null, 2))
       packDebian(join(work, name), version, arch, files)
     }
     rmSync(join(work, name), { recursive: true })
@@ -64,6 +84,10 @@ try {
     copyFileSync(join(files, name), join(out, name))
     console.log(join(out, name))
   }
+} catch (error) {
+  if (!isFault(error)) throw error
+  console.error(error.lines().join('\n'))
+  process.exitCode = 1
 } finally {
   rmSync(work, { recursive: true, force: true })
 }

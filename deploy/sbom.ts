@@ -39,7 +39,7 @@ export function packageSbom(root: string, bundled: readonly string[]) {
 }
 
 /** Lists what an assembled release contains. npm resolved its indirect dependencies without our lock file. */
-export function releaseSbom(release: string) {
+export function releaseSbom(release: string, nodeVersion: string) {
   const own = 'node_modules/inxt'
   const components: Component[] = readJson(release, own, 'dist/sbom.cdx.json').components
   const installed = globSync('**/node_modules/{*,@*/*}/package.json', { cwd: release })
@@ -49,6 +49,10 @@ export function releaseSbom(release: string) {
   return sbomOf(join(release, own), [
     ...components.filter(({ properties }) => properties[0]!.value === 'bundled'),
     ...installed.map(folder => componentOf(folder, readJson(release, folder, 'package.json'), 'installed')),
+    {
+      ...componentOf('node', { version: nodeVersion, license: 'MIT' }, 'installed'),
+      purl: `pkg:generic/node@${nodeVersion}`,
+    },
   ])
 }
 

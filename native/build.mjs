@@ -1,5 +1,5 @@
 // Compiles the add-ons: each `.cc` file of this folder becomes a file such as `udp.linux-x64.node`. Users of other
-// platforms run it in the installed package, so it is plain JavaScript for any Node.js.
+// platforms run it in the installed package, so it is plain JavaScript.
 //
 // Without Linux, a C++ compiler or the headers of Node.js nothing is built: servers then use `node:dgram` and read the
 // files that they send, which is slower. `--all` also builds for the other architecture of the package, with Debian's
@@ -14,11 +14,12 @@ import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
 
 // Test inputs: native
-const folder = import.meta.dirname ?? dirname(new URL(import.meta.url).pathname)
+const folder = import.meta.dirname
 const isSanitized = process.argv.includes('--sanitize')
 const wanted = process.argv.slice(2).find(word => !word.startsWith('--'))
 const sources = readdirSync(folder).filter(name => name.endsWith('.cc'))
 const crossCompilers = { x64: 'x86_64-linux-gnu-g++', arm64: 'aarch64-linux-gnu-g++' }
+const headerFolders = [join(dirname(dirname(process.execPath)), 'include', 'node'), '/usr/include/node']
 const architectures = process.argv.includes('--all') ? Object.keys(crossCompilers) : [process.arch]
 
 for (const arch of architectures) {
@@ -28,7 +29,9 @@ for (const arch of architectures) {
     for (const file of files) if (isSanitized || !isBuilt(file, arch)) build(file, arch)
   const isRequired = process.argv.includes('--require')
   if ((architectures.length === 1 && !isRequired) || files.every(file => existsSync(file))) continue
-  console.error(`There are no add-ons for ${arch}. They need Linux and ${crossCompilers[arch] ?? 'g++'}.`)
+  console.error(
+    `There are no add-ons for ${arch}. They need Linux, ${crossCompilers[arch] ?? 'g++'} and the headers of Node.js.`,
+  )
   if (isRequired) process.exitCode = 1
 }
 
@@ -57,7 +60,7 @@ function isBuilt(file, arch) {
 
 function build(file, arch) {
   rmSync(file, { force: true })
-  const headers = headerFolders().find(path => existsSync(join(path, 'node_api.h')))
+  const headers = headerFolders.find(path => existsSync(join(path, 'node_api.h')))
   if (headers === undefined) return
   // The optimizer takes six times as long with the checks, and removes what some of them would find.
   const checks = isSanitized ? ['-O0', '-fsanitize=address,undefined', '-g'] : ['-static-libgcc']
@@ -71,17 +74,4 @@ function build(file, arch) {
     if (status === 0) return
     if (error?.code !== 'ENOENT') console.error(`${compiler} could not compile ${sourceOf(file)}.`)
   }
-}
-
-/** Of the Node.js that npm installed beside this package, and of the running one. */
-function headerFolders() {
-  const beside = dirname(dirname(process.execPath))
-  const folders = [join(beside, 'include', 'node'), '/usr/include/node', '/usr/include/nodejs/src']
-  try {
-    const name = `node-linux-${process.arch}/package.json`
-    folders.unshift(join(dirname(createRequire(import.meta.url).resolve(name)), 'include', 'node'))
-  } catch {
-    // It is an optional dependency.
-  }
-  return folders
 }

@@ -1,5 +1,4 @@
 # Checks every package that users get against the OSV database. Their `npm audit` cannot see the bundled ones.
-# That database does not cover Node.js itself, so a second job reports a newer version of it.
 name: advisories
 on:
   schedule:
@@ -23,15 +22,3 @@ jobs:
       - uses: docker://ghcr.io/google/osv-scanner:v2.6.0
         with:
           args: scan source --lockfile dist/sbom.cdx.json
-  node:
-    # A release of Node.js is no reason to fail a pull request.
-    if: github.event_name != 'pull_request'
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v4
-        with: { persist-credentials: false }
-      - uses: actions/setup-node@v4
-        with: { node-version: 26 }
-      - name: Check that the pinned Node.js is the newest
-        run: node deploy/prepare.mjs check-node.ts

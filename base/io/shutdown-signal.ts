@@ -6,12 +6,6 @@ import { isatty } from 'node:tty'
 /** Checked at startup, because a closed terminal no longer counts as a TTY. */
 const hasTerminal = [0, 1, 2].some(isatty)
 
-/**
- * How long the same signal may arrive again. A terminal or `timeout` sends it to a whole group of processes, of which
- * an older Node.js that started this one passes its own on (cli/inxt.mjs).
- */
-export const duplicateMs = process.env['INXT_LAUNCHED'] === `${process.pid}` ? 500 : 0
-
 /** Resolves with the reason to stop: a signal, or the end of the parent process (its IPC channel closes). */
 export function shutdownSignal(): Promise<string> {
   return new Promise(resolve => {

@@ -1,8 +1,8 @@
-// The command hands over to the Node.js of the package. The library runs in that of its caller, which may be too old.
+// The library runs in the Node.js of its caller, which may be too old.
 
 import { Fault, isFault } from '../../base/fault.ts'
 
-const majorMin = 24
+const majorMin = 26
 
 /** Throws `error`, or `config/invalid` if an old Node.js is its likely cause. */
 export function explainOldNode(error: unknown): never {

@@ -82,7 +82,7 @@ export async function installPackage(folder: string): Promise<string> {
   }
   await npm('pack', '--ignore-scripts', '--pack-destination', folder)
   const tarball = (await readdir(folder)).find(name => name.endsWith('.tgz'))!
-  // The optional packages are large, and the servers have Node.js.
+  // The optional packages are large, and the servers need none.
   const quick = [
     '--omit=optional',
     '--ignore-scripts',

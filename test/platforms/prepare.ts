@@ -3,7 +3,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { root } from '../groups.ts'
 import { prepareOnce, sourceState } from '../prepared-files.ts'
 import {
@@ -24,6 +24,8 @@ async function make(path: string, [program, ...words]: readonly string[], input 
 
 function bundle(arch: string): Promise<void> {
   const command = [process.execPath, join(root, 'deploy', 'bundle.ts'), '--arch', arch]
+  const archives = process.env['INXT_NODE_ARCHIVES']
+  if (archives && arch !== process.arch) command.push('--node', resolve(archives))
   return make(archiveFor(arch), command, sourceState())
 }
 

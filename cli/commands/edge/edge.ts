@@ -11,7 +11,7 @@ import { alignPauses } from '../../../base/io/interval.ts'
 import { LastSettings, type StartAttempt } from '../../../base/io/last-settings.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { fixOwnEdge } from '../../../base/io/own-edge.ts'
-import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../base/io/shutdown-signal.ts'
+import { onReloadSignal, shutdownSignal } from '../../../base/io/shutdown-signal.ts'
 import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { backgroundMs } from '../../../config/function-settings.ts'
 import { withKeptDefaults } from '../../../config/io/kept-defaults.ts'
@@ -83,7 +83,8 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
       process.exit(1)
     })
     const immediate = new AbortController()
-    realClock.after(duplicateMs, () => shutdownSignal().then(() => immediate.abort()))
+    // `timeout` signals this process and also its group. Signals that arrive together count as one.
+    realClock.after(0, () => shutdownSignal().then(() => immediate.abort()))
     await noteRelease(data, node.status().sandbox)
     await node.stop(immediate.signal)
     await unlock()

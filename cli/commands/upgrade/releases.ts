@@ -16,6 +16,7 @@ import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { parseJson, wholeNumber } from '../../../base/schema.ts'
 import { assembleRelease, launcherIn, packageIn } from './assemble-release.ts'
+import { installedNode } from './node-runtime.ts'
 import { runProgram } from './run-program.ts'
 
 export interface Release {
@@ -73,7 +74,9 @@ async function unpack(source: string, draft: string, home: string): Promise<void
     return
   }
   const firstName = await runProgram(['sh', '-c', 'tar -tzf "$0" | head -n 1', source])
-  if (firstName.startsWith('package/')) return assembleRelease(source, draft, process.arch)
+  // The Node.js of the system gets updates, unlike that of the running release.
+  if (firstName.startsWith('package/'))
+    return assembleRelease(source, draft, process.arch, await installedNode('node'))
   if (!firstName.startsWith('inxt-')) throw noRelease(source)
   await fs.mkdir(draft)
   await runProgram(['tar', '-xzf', source, '--no-same-owner', '--strip-components=1', '-C', draft])
