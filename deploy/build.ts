@@ -20,8 +20,8 @@ import { packageSbom } from './sbom.ts'
 const startedAt = Date.now()
 // Test inputs: examples/sites native deploy/tsconfig.json
 const root = join(import.meta.dirname, '..')
-// The first `npx inxt` in a checkout links the checkout into npm's cache, and npm then calls `prepare` again.
-if (process.env['npm_command'] === 'exec' && isBuildCurrent()) process.exit()
+// npm calls `prepare` twice for an installation from git, and again when the first `npx inxt` links a checkout.
+if (['exec', 'install', 'ci'].includes(`${process.env['npm_command']}`) && isBuildCurrent()) process.exit()
 const dist = join(root, 'dist')
 
 const program = await bundleProgram()

@@ -4,7 +4,7 @@
 //   node deploy/prepare.mjs SCRIPT [ARGUMENT…]
 
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync, realpathSync, renameSync, unlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -27,10 +27,27 @@ if (Number.parseInt(process.versions.node, 10) < 26)
     `inxt needs Node.js 26 or newer. This is Node.js ${process.versions.node}.\nInstall it from https://nodejs.org/en/download.`,
   )
 
-// npm would report success, and leave a link to a clone that it has deleted (npm/cli#8440). With --install-links, two
-// of its processes write to the same folder, and files are lost.
-if (process.env.npm_config_global === 'true' && /_cacache.tmp.git-clone/.test(root))
-  fail('npm cannot install inxt globally from git. Run `npm pack git+URL`, and install that file.')
+/**
+ * For `npm install -g git+URL`, npm runs a second `npm install` in its temporary clone, which inherits `-g`. That one
+ * renames the folder that the first is about to fill, and links the clone in its place. npm would report success, and
+ * delete the clone (npm/cli#8440). So this puts the folder back.
+ *
+ * The first npm must not write to the folder meanwhile. `bundleDependencies` in package.json ensures that: npm unpacks
+ * a package that has some before it unpacks any of its dependencies.
+ */
+function undoGlobalLink(prefix) {
+  const packages = join(prefix, process.platform === 'win32' ? '' : 'lib', 'node_modules')
+  const link = join(packages, 'inxt')
+  if (!existsSync(link) || realpathSync(link) !== root) return
+  const renamed = readdirSync(packages).filter(name => /^\.inxt-[a-z\d]{8}$/i.test(name))
+  if (renamed.length !== 1)
+    fail('This npm cannot install inxt globally from git. Run `npm pack git+URL`, and install that file.')
+  unlinkSync(link)
+  renameSync(join(packages, renamed[0]), link)
+}
+
+const { npm_config_global_prefix: globalPrefix } = process.env
+if (globalPrefix && /_cacache.tmp.git-clone/.test(root)) undoGlobalLink(globalPrefix)
 
 if (!['esbuild', 'rolldown', 'typescript'].every(name => existsSync(join(modules, name)))) {
   const npm = process.env.npm_execpath ?? fail('The dependencies are missing. Run `npm install` first.')

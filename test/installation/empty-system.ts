@@ -1,4 +1,4 @@
-// An empty Debian 13 in a folder. Its commands reach the registries of Debian and npm, and it starts no server.
+// An empty Debian 13 in a folder. Its commands reach the registries of Debian and npm, unless they start a server.
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -21,12 +21,19 @@ export async function onHost(program: string, words: readonly string[]): Promise
   return stdout.trim()
 }
 
-export function runInSystem(root: string, command: string): Promise<string> {
+function unshareArgs(root: string, command: string): string[] {
   const enter = 'mount --rbind /dev "$0/dev" && mount -t proc proc "$0/proc" && exec chroot "$0" "$@"'
   const shell = ['env', '-i', ...shellVariables, 'sh', '-ec', command]
-  return onHost(
-    ...withRegistries('unshare', ['--mount', '--pid', '--fork', 'sh', '-c', enter, root, ...shell]),
-  )
+  return ['--mount', '--pid', '--fork', 'sh', '-c', enter, root, ...shell]
+}
+
+export function runInSystem(root: string, command: string): Promise<string> {
+  return onHost(...withRegistries('unshare', unshareArgs(root, command)))
+}
+
+/** Runs in the private network of the suite. Processes that the command leaves end with it. */
+export function runOffline(root: string, command: string): Promise<string> {
+  return onHost('unshare', unshareArgs(root, command))
 }
 
 export async function createSystem(root: string): Promise<void> {

@@ -91,7 +91,8 @@ export const suites: Readonly<Record<string, Suite>> = {
     debian: ['systemd-container'],
   },
   'installation-build': {
-    summary: 'a release and the npm package are built from the last commit on an empty Debian 13',
+    summary:
+      'a release, the npm package and installations from git, of the last commit on an empty Debian 13',
     command: 'test/installation/build.check.ts',
     covers: [...installation, 'package.json'],
     debian: ['mmdebstrap'],
