@@ -1,4 +1,4 @@
-// `npm run lock` completes package-lock.json: every package of every platform has an entry with its hash.
+// `npm run lock` completes the lock files: every package of every platform has an entry with its hash.
 //
 // npm drops packages of other platforms if a registry lacks them, after which `npm ci` fails elsewhere. It never adds a
 // missing hash to an entry either. So incomplete entries are removed, and npm adds them again.
@@ -7,7 +7,7 @@
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 interface Entry {
   readonly version?: string
@@ -22,12 +22,12 @@ interface Lock {
 }
 
 const root = join(import.meta.dirname, '..')
-const file = join(root, 'package-lock.json')
+export const lockFiles = ['', 'test/checkers'].map(folder => join(root, folder, 'package-lock.json'))
 const pinnedFile = join(root, 'base', 'io', 'pinned-packages.json')
 const onDemand =
   /^node_modules\/(esbuild$|@(esbuild\/|cloudflare\/workerd-|foundry-rs\/anvil-)(linux|darwin|win\w+)-(x|amd|arm)?64$)/
 
-function readLock(): Lock {
+function readLock(file: string): Lock {
   return JSON.parse(readFileSync(file, 'utf8')) as Lock
 }
 
@@ -38,8 +38,8 @@ function withoutHash({ packages }: Lock): string[] {
 }
 
 /** Packages without an entry or without a hash, by their path in node_modules. */
-export function incompleteEntries(): readonly string[] {
-  const lock = readLock()
+export function incompleteEntries(file: string): readonly string[] {
+  const lock = readLock(file)
   const { packages } = lock
   const missing = Object.entries(packages).flatMap(([path, { optionalDependencies = {} }]) =>
     Object.keys(optionalDependencies)
@@ -51,19 +51,22 @@ export function incompleteEntries(): readonly string[] {
 
 /** Returns what pinned-packages.json must contain. */
 export function packagesToPin(): Record<string, Entry> {
-  const pinned = Object.entries(readLock().packages).flatMap(([path, { version, integrity }]) =>
+  const pinned = Object.entries(readLock(lockFiles[0]!).packages).flatMap(([path, { version, integrity }]) =>
     onDemand.test(path) ? [[path.replace('node_modules/', ''), { version, integrity }]] : [],
   )
   return Object.fromEntries(pinned)
 }
 
 if (import.meta.main) {
-  const lock = readLock()
-  for (const path of withoutHash(lock)) delete lock.packages[path]
-  writeFileSync(file, `${JSON.stringify(lock, null, 2)}\n`)
-  execFileSync('npm', ['install', '--package-lock-only', '--ignore-scripts'], { cwd: root, stdio: 'inherit' })
+  for (const file of lockFiles) {
+    const lock = readLock(file)
+    for (const path of withoutHash(lock)) delete lock.packages[path]
+    writeFileSync(file, `${JSON.stringify(lock, null, 2)}\n`)
+    const options = ['--package-lock-only', '--ignore-scripts', '--omit-lockfile-registry-resolved']
+    execFileSync('npm', ['install', `--prefix=${dirname(file)}`, ...options], { stdio: 'inherit' })
+  }
   writeFileSync(pinnedFile, `${JSON.stringify(packagesToPin(), null, 2)}\n`)
-  const left = incompleteEntries()
+  const left = lockFiles.flatMap(incompleteEntries)
   if (left.length > 0) {
     console.error(`The registry lacks ${left.join(', ')}. Use another one: npm run lock --registry URL`)
     process.exitCode = 1

@@ -8,7 +8,7 @@ import { describe, test } from 'node:test'
 import pinnedPackages from '../base/io/pinned-packages.json' with { type: 'json' }
 import { features } from '../features/index.ts'
 import { inLayer } from './feature-layers.ts'
-import { incompleteEntries, packagesToPin } from './lock.ts'
+import { incompleteEntries, lockFiles, packagesToPin } from './lock.ts'
 
 const root = join(import.meta.dirname, '..')
 const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
@@ -309,10 +309,11 @@ describe('rules of the source', () => {
     ])
   })
 
-  test('the lock file has every platform with its hashes, and names no host', () => {
-    const missing = incompleteEntries().map(path => `${path} is incomplete: npm run lock`)
-    const lock = readFileSync(join(root, 'package-lock.json'), 'utf8')
-    expectNone([...missing, ...(lock.includes('"resolved"') ? ['package-lock.json names a host'] : [])])
+  test('the lock files have every platform with its hashes, and name no host', () => {
+    for (const file of lockFiles) {
+      expectNone(incompleteEntries(file).map(path => `${path} is incomplete: npm run lock`))
+      assert.ok(!readFileSync(file, 'utf8').includes('"resolved"'), `${file} names a host`)
+    }
     assert.deepEqual(pinnedPackages, packagesToPin(), 'the pinned packages are outdated: npm run lock')
   })
 

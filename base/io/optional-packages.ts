@@ -27,6 +27,9 @@ type OptionalPackage = keyof typeof optionalPackages
 
 export type Pins = Readonly<Record<string, { readonly version: string } | undefined>>
 
+/** The field `packages` of a package-lock.json. */
+type LockedPackages = { readonly '': object }
+
 const pinned: Pins = pinnedPackages
 export const runtimeVersion = pinnedPackages['@cloudflare/workerd-linux-64'].version
 
@@ -34,8 +37,7 @@ export const runtimeVersion = pinnedPackages['@cloudflare/workerd-linux-64'].ver
 export const systemFolder = '/usr/local/lib/inxt'
 const userFolder = (): string => join(cacheFolder(), 'packages')
 const installMs = 600_000
-const npmFlags =
-  `--prefix=. --ignore-scripts --no-audit --no-fund --no-update-notifier --no-bin-links --prefer-offline
+const npmFlags = `--prefix=. --ignore-scripts --no-audit --no-fund --no-update-notifier --prefer-offline
   --fetch-retries=0 --loglevel=error --global=false --dry-run=false --package-lock`.split(/\s+/)
 
 function prefixIn(folder: string, which: OptionalPackage): string {
@@ -86,10 +88,17 @@ async function install(which: OptionalPackage, folder: string): Promise<string> 
 }
 
 /** Creates `prefix/node_modules`. Fault tool/missing. */
-export async function installPinned(names: readonly string[], prefix: string, pins = pinned): Promise<void> {
-  await runNpm(names, prefix, pins).catch(cause => {
+export function installPinned(names: readonly string[], prefix: string, pins = pinned): Promise<void> {
+  const project = { dependencies: Object.fromEntries(names.map(name => [name, pins[name]?.version])) }
+  const packages = Object.fromEntries(names.map(name => [`node_modules/${name}`, pins[name]]))
+  return installLocked(names[0]!, { '': project, ...packages }, prefix)
+}
+
+/** Like `installPinned`, for packages that have dependencies. `what` names them in a fault. */
+export async function installLocked(what: string, packages: LockedPackages, prefix: string): Promise<void> {
+  await runNpm(packages, prefix).catch(cause => {
     const [reason, hint] = explain(cause, dirname(prefix))
-    throw new Fault('tool/missing', `${names[0]} cannot be installed: ${reason}`, {
+    throw new Fault('tool/missing', `${what} cannot be installed: ${reason}`, {
       meaning: 'The package is large, so it is downloaded from the npm registry on first use.',
       hint: `${hint} Then run the command again.`,
       cause,
@@ -113,16 +122,11 @@ function explain(
 }
 
 /** Installs into a folder that is renamed when complete, so an interrupted installation is never used. */
-async function runNpm(names: readonly string[], prefix: string, pins: Pins): Promise<void> {
+async function runNpm(packages: LockedPackages, prefix: string): Promise<void> {
   await mkdir(dirname(prefix), { recursive: true })
   const draft = await mkdtemp(`${prefix}-draft-`)
   try {
-    const project = { dependencies: Object.fromEntries(names.map(name => [name, pins[name]!.version])) }
-    const packages = Object.fromEntries([
-      ['', project],
-      ...names.map(name => [`node_modules/${name}`, pins[name]]),
-    ])
-    await writeFile(join(draft, 'package.json'), JSON.stringify(project))
+    await writeFile(join(draft, 'package.json'), JSON.stringify(packages['']))
     await writeFile(join(draft, 'package-lock.json'), JSON.stringify({ lockfileVersion: 3, packages }))
     const args = ['npm', 'ci', ...npmFlags]
     const [program, ...rest] = thisPlatform.needsShellForNpm ? [args.join(' ')] : args

@@ -2,7 +2,7 @@
 //
 // Each value is read from the status when Prometheus requests it, so metrics cost nothing between two requests.
 
-import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import { Counter, collectDefaultMetrics, Gauge, Registry } from '@prometheus-io/client'
 import { type EdgeStatus, isFailing, problemKinds } from '../../base/api/edge.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import { createTargetMetrics } from './target-metrics.ts'
@@ -136,7 +136,8 @@ export interface Metrics {
 export function createMetrics(lifecycle: Lifecycle): Metrics {
   const registry = new Registry()
   const registers = [registry]
-  collectDefaultMetrics({ register: registry })
+  // By default, the library would wake an idle edge ten times a second to sample the event loop.
+  collectDefaultMetrics({ register: registry, eventLoopUtilizationTimeout: 5000 })
   const ready = new Gauge({
     name: 'inxt_ready',
     help: '1 while the edge serves; 0 while it starts or stops, or if a thread for HTTP or DNS does not answer',

@@ -1,6 +1,6 @@
 // The metrics of origins, records, services and applications.
 
-import { Gauge, type Registry } from 'prom-client'
+import { Gauge, type Registry } from '@prometheus-io/client'
 import { printableText } from '../../base/text/printable-text.ts'
 import { healthStates, type TargetHealth, targetKinds } from '../../services/health/api/health.ts'
 

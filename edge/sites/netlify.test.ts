@@ -71,7 +71,7 @@ test('redirects lead where they lead at Netlify', async () => {
 
 test('header fields are read as Netlify reads them', async () => {
   const text = '/*\n  X-A: b: c\n  Link: <a>\nLink: <b>\n# comment\n  /x/:name\n  x-lower:value  \n'
-  const { parseAllHeaders } = await import('netlify-headers-parser')
+  const { parseAllHeaders } = await import('@netlify/headers-parser')
   const { mkdtemp, rm, writeFile } = await import('node:fs/promises')
   const folder = await mkdtemp('/tmp/inxt-headers-')
   try {

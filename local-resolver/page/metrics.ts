@@ -4,7 +4,7 @@
 // without the parts of their URLs that may hold a key.
 
 import { basename } from 'node:path'
-import { Counter, Gauge, Registry } from 'prom-client'
+import { Counter, Gauge, Registry } from '@prometheus-io/client'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { bytesResponse, type IngressResponse } from '../../edge/semantics/message.ts'

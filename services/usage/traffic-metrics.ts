@@ -1,4 +1,4 @@
-// The traffic of sites in Prometheus's text format. prom-client's histogram cannot take counts that are summed already.
+// The traffic of sites in Prometheus's text format. The library's histogram cannot take counts that are summed already.
 
 import { boundedCache } from '../../base/cache-bound.ts'
 import { noSums, type TrafficReport, waitBoundsMs } from './traffic-counter.ts'

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { foundryBinary } from '../../registry-contract/io/deployment/foundry.ts'
+import { anvilBinary } from '../../registry-contract/io/deployment/foundry.ts'
 import { answers } from '../conformance/namespace.ts'
 import { DomainLab, resolverAddress } from '../e2e/domain-lab.ts'
 import { authorityAddress, authorityResolver, startHttps } from '../e2e/https-lab.ts'
@@ -141,7 +141,7 @@ export class World {
   async #startChain(): Promise<void> {
     const words = `--silent --host ${chainAddress} --port ${nodePort} --chain-id ${chainId}`
     const start = ['--timestamp', `${this.#beganAt - yearDays * dayS}`]
-    await this.lab.namespace.start('chain', foundryBinary('anvil'), [...words.split(' '), ...start])
+    await this.lab.namespace.start('chain', anvilBinary(), [...words.split(' '), ...start])
     await this.lab.namespace.start('endpoints', process.execPath, [endpointsProgram])
     await until('the chain answers', 60_000, () => this.#call('eth_chainId', []).then(() => true))
   }

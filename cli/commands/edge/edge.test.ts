@@ -10,7 +10,6 @@ const others = [
   'solc',
   'ethers',
   '@openzeppelin/contracts',
-  '@foundry-rs/forge',
   '@chainsafe/blst',
   '@lodestar',
   'undici',

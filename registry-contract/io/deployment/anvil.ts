@@ -15,7 +15,7 @@ import { delay, realClock } from '../../../base/io/clock.ts'
 import { fileLimits, readJson, writeWhole } from '../../../base/io/file.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import { createRpc, type Rpc } from '../json-rpc.ts'
-import { foundryBinary } from './foundry.ts'
+import { anvilBinary } from './foundry.ts'
 
 /** The mnemonic of every development chain. Its accounts have no value elsewhere. */
 export const devnetMnemonic = 'test test test test test test test test test test test junk'
@@ -139,7 +139,7 @@ export async function startAnvil(given: AnvilOptions): Promise<Anvil> {
     '--mnemonic': options.mnemonic,
     ...(kept && { '--load-state': options.stateFile! }),
   }).flat()
-  const child = spawn(foundryBinary('anvil'), flags, {
+  const child = spawn(anvilBinary(), flags, {
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
     windowsHide: true,

@@ -1,4 +1,4 @@
-// `npm run contracts`: checks and tests the contracts, with packages from npm and without a network.
+// `npm run contracts`: checks and tests the contracts, with the programs of test/checkers/.
 //
 // solhint checks the sources. forge runs unit, fuzz and invariant tests on the contracts as they are deployed, and then
 // some again on contracts without the optimizer, to count lines and branches. A line or branch without a test ends the
@@ -7,13 +7,11 @@
 
 import { spawn } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isFault } from '../../../base/fault.ts'
 import { gapsOf } from '../../deployment/coverage-report.ts'
 import { compileContracts } from './compile.ts'
-import { foundryBinary } from './foundry.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const lcovFile = join(root, '.inxt', 'forge', 'lcov.info')
@@ -52,10 +50,7 @@ async function checkCoverage(): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  const forge = foundryBinary('forge')
-  const solhint = createRequire(import.meta.url).resolve('solhint/solhint.js')
-  const linted = await run(process.execPath, [
-    solhint,
+  const linted = await run('solhint', [
     '--noPoster',
     '--disc',
     '--max-warnings',
@@ -64,10 +59,10 @@ async function main(): Promise<number> {
   ])
   if (linted !== 0) return linted
   const INXT_CONTRACTS = await writeContracts()
-  const tested = await run(forge, ['test', '--root', root], { FOUNDRY_OPTIMIZER: 'false', INXT_CONTRACTS })
+  const tested = await run('forge', ['test', '--root', root], { FOUNDRY_OPTIMIZER: 'false', INXT_CONTRACTS })
   if (tested !== 0) return tested
   const counted = await run(
-    forge,
+    'forge',
     [
       'coverage',
       '--root',

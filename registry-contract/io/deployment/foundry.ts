@@ -1,23 +1,14 @@
-// Finds the programs of Foundry that npm installed: there is a package with the binary for each platform.
-//
-// The main packages contain Node wrappers that start the binary: one more process to stop, and 62 MB instead of 19.
+// Finds Foundry's Anvil. The main package contains a Node wrapper that starts the binary: one more process to stop, and
+// 62 MB instead of 19.
 
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { findProgram } from '../../../base/io/optional-packages.ts'
+import { thisPlatform } from '../../../base/io/platform.ts'
 
 /** Path of the program; Fault `tool/missing`. */
-export function foundryBinary(program: 'anvil' | 'forge'): string {
-  const installed = program === 'anvil' ? findProgram(program) : undefined
+export function anvilBinary(): string {
+  const installed = findProgram('anvil')
   if (installed !== undefined) return installed
-  const arch = process.arch === 'x64' ? 'amd64' : process.arch
-  const name = `@foundry-rs/${program}-${process.platform}-${arch}`
-  try {
-    const folder = dirname(createRequire(import.meta.url).resolve(`${name}/package.json`))
-    return join(folder, 'bin', process.platform === 'win32' ? `${program}.exe` : program)
-  } catch (cause) {
-    const hint = 'Run `npm install` without --omit=optional and --omit=dev.'
-    throw new Fault('tool/missing', `The package ${name} is not installed.`, { cause, hint })
-  }
+  const hint = 'Run `npm install` without --omit=optional and --omit=dev.'
+  throw new Fault('tool/missing', `The package ${thisPlatform.anvilPackage} is not installed.`, { hint })
 }
