@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
-import { globSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { before, test } from 'node:test'
 import type { OutputChunk, Plugin } from 'rolldown'
+import { beaconNetwork } from '../registry-contract/beacon/beacon-networks.ts'
+import { createTestChain } from '../registry-contract/beacon/testing-beacon-chain.ts'
 import { type BundledProgram, bundleProgram } from './bundle-program.ts'
 import { bundledPackages } from './bundled-packages.ts'
 import { everydayCommands } from './command-chunks.ts'
@@ -98,6 +100,37 @@ test('no chunk runs before its imports, or waits for an entry', () => {
     const blocking = reachableFrom(chunk.imports).filter(other => other === chunk || other.isEntry)
     assert.equal(blocking[0]?.fileName, undefined, chunk.fileName)
   }
+})
+
+test('the bundled light client follows a chain, although the add-ons of Lodestar are left out', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'inxt-light-client-'))
+  mkdirSync(join(folder.path, 'shared'))
+  writeFileSync(join(folder.path, 'package.json'), '{ "type": "module" }')
+  symlinkSync(join(root, 'node_modules'), join(folder.path, 'node_modules'))
+  const load = (name: string) => {
+    const source = join(root, 'registry-contract/beacon', name)
+    const { fileName } = chunks.values().find(({ facadeModuleId }) => facadeModuleId === source)!
+    for (const chunk of reachableFrom([fileName]))
+      writeFileSync(join(folder.path, chunk.fileName), chunk.code)
+    return import(join(folder.path, fileName))
+  }
+  const bundled = { ...(await load('follow-finality.ts')), ...(await load('beacon-networks.ts')) }
+
+  const { config, genesisAt } = beaconNetwork('mainnet')
+  const chain = createTestChain(config)
+  const start = 1700 * 32 * 256
+  const { root: checkpoint, answer } = chain.bootstrap(start, `0x${'b0'.repeat(32)}`)
+  const slots = { finalizedSlot: start + 32, attestedSlot: start + 96, signatureSlot: start + 97 }
+  const executionHash = `0x${'ff'.repeat(32)}`
+  const endpoint = {
+    host: 'beacon',
+    bootstrap: async () => answer,
+    updates: async () => [],
+    finality: async () => chain.update({ ...slots, kind: 'finality', executionHash }),
+  }
+  const network = bundled.beaconNetwork('mainnet')
+  const { finalHash } = bundled.createFinality({ network, checkpoint, endpoints: [endpoint] })
+  assert.equal(await finalHash(genesisAt + (start + 100) * config.SLOT_DURATION_MS), executionHash)
 })
 
 function deliveriesOf({ components }: ReturnType<typeof packageSbom>, name: string): string[] {

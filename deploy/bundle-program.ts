@@ -37,7 +37,7 @@ const workerEntries = [
   'features/containers/service/privileged/main.ts',
 ].filter(path => existsSync(join(root, /^features\/[^/]+/.exec(path)?.[0] ?? '')))
 /** Libraries that are not bundled: they have native code or threads, or few commands load them. */
-const external = /^(@chainsafe\/blst|@lodestar|esbuild|mmdb-lib|pino|solc)(\/|$)/
+const external = /^(@chainsafe\/blst|esbuild|mmdb-lib|pino|solc)(\/|$)/
 
 /**
  * Sources name files relative to themselves (`new URL('./zone-reader-worker.ts', import.meta.url)`), so each source

@@ -22,10 +22,10 @@ function run(program, words, options) {
   if (status !== 0) process.exit(status ?? 1)
 }
 
-if (Number.parseInt(process.versions.node, 10) < 26)
-  fail(
-    `inxt needs Node.js 26 or newer. This is Node.js ${process.versions.node}.\nInstall it from https://nodejs.org/en/download.`,
-  )
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  console.error(`inxt needs Node.js 26 or newer. This is Node.js ${process.versions.node}.`)
+  fail('Install it from https://nodejs.org/en/download.')
+}
 
 /**
  * For `npm install -g git+URL`, npm runs a second `npm install` in its temporary clone, which inherits `-g`. That one

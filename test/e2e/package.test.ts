@@ -65,7 +65,7 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
     const { stdout } = await npm(join(folder, 'home'), 'ls', '--all', '--parseable')
     const count = stdout.trim().split('\n').length
     t.diagnostic(`${count} packages`)
-    assert.ok(count < 60, stdout)
+    assert.ok(count < 30, stdout)
   })
 
   test('installs the chain and the runtime at their first use, and publishes a site to its own devnet', async () => {

@@ -15,7 +15,7 @@ export interface NodeRuntime {
 /** Relative to the folder of a release. */
 export const nodePath = 'node/bin/node'
 const majorMin = Number(packageJson.engines.node.replace('>=', ''))
-const officialHint = `Install Node.js ${majorMin} from https://nodejs.org/en/download, or use a release archive of inxt.`
+const officialHint = `Install Node.js ${majorMin} from https://nodejs.org/en/download, or use an archive of inxt.`
 
 /** Describes the Node.js that `command` starts. Fault tool/missing unless a release can contain it. */
 export async function installedNode(command: string): Promise<NodeRuntime> {
