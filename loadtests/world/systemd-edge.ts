@@ -1,7 +1,8 @@
 // An edge that runs as the shipped service, under a real systemd. Its machine sees this checkout as /shared.
 
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { projectRoot } from '../../test/harness/processes.ts'
 import { bootMachine } from '../../test/platforms/container.ts'
 import type { Host, World } from './world.ts'
@@ -20,7 +21,9 @@ export async function joinAsService(
 ): Promise<ServiceEdge> {
   const network = world.bed.inside(host.machine).at(-1)!
   const machine = world.stack.use(await bootMachine(host.folder, projectRoot, { network }))
-  const node = process.execPath.replace(projectRoot, '/shared')
+  // The machine has a /usr/local of its own.
+  const node = '/opt/node'
+  cpSync(process.execPath, join(host.folder, node))
   const options = [
     `--address ${host.address} --listen ${host.address}`,
     ...settings.map(one => `--set '${one}'`),
