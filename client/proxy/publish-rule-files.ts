@@ -1,8 +1,8 @@
 // Publishes a site that consists only of rule files, from their texts.
 
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
 
 /** Faults: those of `publishFolder`. */
@@ -19,7 +19,7 @@ export async function withFiles<T>(
   files: ReadonlyMap<string, string>,
   use: (folder: string) => Promise<T>,
 ): Promise<T> {
-  await using folder = await temporaryFolder('inxt-proxy-')
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-proxy-'))
   await writeFiles(folder.path, files)
   return await use(folder.path)
 }

@@ -4,11 +4,11 @@
 // has to be done.
 
 import { existsSync } from 'node:fs'
-import { readFile, stat, utimes, writeFile } from 'node:fs/promises'
+import { mkdtempDisposable, readFile, stat, utimes, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { fileLimits, readTextFile, readWholeFile, writeWhole } from '../../base/io/file.ts'
-import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -259,7 +259,7 @@ async function sign(
   target: PublicationTarget,
 ): Promise<SignedZone> {
   const zone = zoneName(request, session)
-  await using folder = await temporaryFolder('inxt-edges-')
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-edges-'))
   const { edges: given, places = true, out, bundle, ...rest } = request
   const files = filesOf(request)
   const edges = join(folder.path, 'edges.json')

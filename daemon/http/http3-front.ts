@@ -7,6 +7,9 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { backoffDelayMs } from '../../base/backoff.ts'
 import { utf8 } from '../../base/bytes.ts'
@@ -14,7 +17,6 @@ import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { type ListenAddress, listenAddressText } from '../../base/io/listen.ts'
 import { isMissingIpv6 } from '../../base/io/missing-address.ts'
-import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
 import { discardedCookieBytesMax, headBytesMax } from '../../base/limits/head-sizes.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -54,7 +56,7 @@ export async function openHttp3Front(context: Context, options: FrontOptions): P
   const ingress = certificateHandler(secret, options.certificates)
   const keys = await serveHttp({ ...loopback, ingress, log, meter: createMeter() })
   stack.defer(() => keys.close(0))
-  const folder = stack.use(await temporaryFolder('inxt-http3-')).path
+  const folder = stack.use(await mkdtempDisposable(join(tmpdir(), 'inxt-http3-'))).path
   const config: Launch['config'] = addresses =>
     JSON.stringify(caddyConfig(addresses, upstream.port, `http://127.0.0.1:${keys.port}/${secret}`))
   const front = stack.use(new Front(context, options, { config, folder, secret }))

@@ -4,13 +4,15 @@
 // are those of the published site. SIGHUP reads the folder again; running responses end with the old version.
 
 import { hash } from 'node:crypto'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Log } from '../../base/io/log.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
 import { onReloadSignal } from '../../base/io/shutdown-signal.ts'
-import { temporaryFolder } from '../../base/io/temporary-folder.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
@@ -100,7 +102,7 @@ export async function openSiteFolder(options: SiteOptions): Promise<ServedFolder
 export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   const { settings, meter, log, stack, workers } = options
   let selection: SelectionOptions & { readonly folder: string } = { folder: options.folder }
-  const temporary = stack.use(await temporaryFolder('inxt-site-')).path
+  const temporary = stack.use(await mkdtempDisposable(join(tmpdir(), 'inxt-site-'))).path
   const store = await openDiskStore({
     folder: temporary,
     bytesMax: settings['store.bytesMax'],

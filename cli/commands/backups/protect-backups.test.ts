@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
 import { isLastArchive } from '../../../services/backups/io/destinations.ts'
 import { writeRestoreMark } from '../../../services/chain/restore-mark.ts'
@@ -17,7 +17,7 @@ import { backUp, backUpIntoCommand } from './backup.ts'
 import { restoreBackup } from './testing-restore.ts'
 
 async function makeServers(t: TestContext) {
-  const folder = await temporaryFolder('inxt-rivals-')
+  const folder = await mkdtempDisposable(join(tmpdir(), 'inxt-rivals-'))
   t.after(() => folder[Symbol.asyncDispose]())
   const at = (path: string): string => join(folder.path, path)
   const { privateKey } = generateKeyPairSync('ed25519')

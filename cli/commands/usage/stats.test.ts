@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
@@ -6,7 +9,6 @@ import { Wallet } from 'ethers'
 import * as v from 'valibot'
 import { isFault } from '../../../base/fault.ts'
 import { silentLog } from '../../../base/io/log.ts'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { siteStatistics } from '../../../client/usage/site-statistics.ts'
 import { askForRanking } from '../../../client/usage/traffic-ranking.ts'
@@ -148,7 +150,7 @@ test('sums the statistics of all edges for the owner, and names edges that canno
 
 test('the ranking costs one request at each edge, however many sites there are', async t => {
   await using stack = new AsyncDisposableStack()
-  const { path: folder } = stack.use(await temporaryFolder('inxt-ranking-'))
+  const { path: folder } = stack.use(await mkdtempDisposable(join(tmpdir(), 'inxt-ranking-')))
   const open = async (file: string) =>
     stack.adopt(
       await openUsageStore({ folder, file, log: silentLog, meter: createMeter(), now: () => now }),

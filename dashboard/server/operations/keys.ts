@@ -1,9 +1,9 @@
 // Operations on the keys of programs: those of a team, deploy keys, and Redis passwords.
 
-import { readFile } from 'node:fs/promises'
+import { mkdtempDisposable, readFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { dayMs } from '../../../base/time-units.ts'
 import { createDeployKey, listDeployKeys, revokeDeployKey } from '../../../client/keys/deploy-keys.ts'
 import { createKey, listKeys, revokeKey } from '../../../client/keys/key-requests.ts'
@@ -46,7 +46,7 @@ export const keyOperations = {
     input: { site, scopes: deployScopes, passphrase: v.optional(text(1024), '') },
     // The visitor gets the text of the key's file, and this machine keeps no copy.
     async run({ passphrase, ...input }, { request }) {
-      await using folder = await temporaryFolder('inxt-page-')
+      await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-page-'))
       const file = join(folder.path, 'key.json')
       const made = await createDeployKey({
         ...input,

@@ -1,10 +1,10 @@
 // Packs the services of a Compose file into the folder that is published: their images, the files that they mount, and
 // their description.
 
-import { cp, mkdir, realpath, stat, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtempDisposable, realpath, stat, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join, posix } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import type { Steps } from '../../../client/operations/progress.ts'
 import type { Volume } from '../service/application.ts'
 import { type ComposeCopy, volumeNameFor, withoutLastSlash } from '../service/compose/compose-mounts.ts'
@@ -27,7 +27,7 @@ export interface PackOptions extends Pick<Project, 'file' | 'compose'> {
 /** Faults: input/invalid, build/failed, tool/missing. */
 export async function packServices(options: PackOptions): Promise<FullService[]> {
   const { compose, folder } = options
-  await using copiesFolder = await temporaryFolder('inxt-copies-')
+  await using copiesFolder = await mkdtempDisposable(join(tmpdir(), 'inxt-copies-'))
   const packer = new Packer(options, copiesFolder.path)
   const services: FullService[] = []
   for (const service of compose.services) services.push(await packer.pack(service))

@@ -1,10 +1,10 @@
 // `inxt app export`: the objects that an edge would apply to a cluster, for the application of a Compose file.
 
-import { mkdir } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { Fault } from '../../../base/fault.ts'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { printWarning, quiet } from '../../../cli/terminal.ts'
 import { fullImageName } from '../client/images.ts'
 import { findFolderVolumes } from '../client/mounted-folders.ts'
@@ -86,7 +86,7 @@ async function pack(
   project: Project,
   nameImage: (service: ComposeService) => string,
 ): Promise<Pick<ClusterPlan, 'services' | 'copies'>> {
-  await using folder = await temporaryFolder('inxt-app-')
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-app-'))
   await mkdir(join(folder.path, 'images'))
   const services = await packServices({
     ...project,

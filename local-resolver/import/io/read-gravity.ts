@@ -3,11 +3,11 @@
 // The file is not trusted (sqlite.org/security.html). Views and generated columns could run any query, so only
 // ordinary tables are read.
 
-import { writeFile } from 'node:fs/promises'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault } from '../../../base/fault.ts'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { gravityTables } from '../pi-hole-groups.ts'
 
 const rowsMax = 500_000
@@ -15,7 +15,7 @@ const charactersMax = 64 * 1024 * 1024
 
 /** Returns the rows by the name of their table. `place` names the file in errors. Fault config/unreadable. */
 export async function readGravity(bytes: Uint8Array, place: string): Promise<Record<string, unknown[]>> {
-  await using folder = await temporaryFolder('inxt-import-')
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-import-'))
   try {
     const file = join(folder.path, 'gravity.db')
     await writeFile(file, bytes)

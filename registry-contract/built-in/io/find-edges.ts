@@ -4,13 +4,14 @@
 
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { chainApi } from '../../../base/api/chain.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
-import { temporaryFolder } from '../../../base/io/temporary-folder.ts'
 import { type Addresses, parseAddresses } from '../../deployment/contract-addresses.ts'
 import type { ChainPeer } from '../blocks.ts'
 import type { ChainMarks } from '../invitation.ts'
@@ -97,7 +98,7 @@ async function registeredEdges(
     import('./replica.ts'),
   ])
   await using stack = new AsyncDisposableStack()
-  const folder = stack.use(await temporaryFolder('inxt-chain-')).path
+  const folder = stack.use(await mkdtempDisposable(join(tmpdir(), 'inxt-chain-'))).path
   const { chainId, builtIn, contracts } = addresses
   const key = generateKeyPairSync('ed25519').privateKey
   const { members, genesis } = builtIn!

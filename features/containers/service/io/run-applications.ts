@@ -1,11 +1,10 @@
 // Connects the reconciler to an engine and to the disk: starts containers, measures them, and remembers their names.
 
 import { randomBytes } from 'node:crypto'
-import { mkdir, readdir, rm } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../../base/fault.ts'
 import { openStateFile } from '../../../../base/io/state-file.ts'
-import { temporaryFolder } from '../../../../base/io/temporary-folder.ts'
 import { parseCid } from '../../../../content/dag/cid.ts'
 import type { Host } from '../../../../services/host.ts'
 import type { AppResponse, CommandResponse, SessionRequest } from '../../api.ts'
@@ -202,7 +201,7 @@ export class Runner {
     // The name is part of the paths of sockets, which have at most 107 bytes.
     const pod = `${name.slice(0, 24)}-${randomBytes(4).toString('hex')}`
     const bytesMax = settings['hosting.imageBytesMax']
-    await using images = await temporaryFolder(imagesPrefix, folder)
+    await using images = await mkdtempDisposable(join(folder, imagesPrefix))
     const limits = { bytesMax, filesMax: imageFilesMax }
     await exportFolder(cid => sites.getBlock(cid, parseCid(root)), root, 'images', images.path, limits)
     const instance = await this.#engine.start({

@@ -1,12 +1,14 @@
 // The buckets of `inxt dev`. They last as long as the command, like its key-value store.
 
 import { randomBytes } from 'node:crypto'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { createKeyedMutex } from '../../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../../base/fault.ts'
 import { realClock } from '../../../../base/io/clock.ts'
 import { startInterval } from '../../../../base/io/interval.ts'
 import { realClockHistory } from '../../../../base/io/real-clock-history.ts'
-import { temporaryFolder } from '../../../../base/io/temporary-folder.ts'
 import { openDiskStore } from '../../../../content/io/disk-store.ts'
 import { PinnedObjects } from '../../../../content/replication/pinned-objects.ts'
 import type { Host } from '../../../../services/host.ts'
@@ -31,7 +33,7 @@ export function openLocalObjects(
   )
   const alone = (): Promise<never> => Promise.reject(new Fault('net/unreachable', 'there is no other edge'))
   const open = async (space: string): Promise<ObjectSpace> => {
-    const folder = stack.use(await temporaryFolder('inxt-objects-')).path
+    const folder = stack.use(await mkdtempDisposable(join(tmpdir(), 'inxt-objects-'))).path
     const store = await openDiskStore({ folder, bytesMax: settings['store.bytesMax'], meter })
     const copies = new ObjectCopies({
       pins: new PinnedObjects(space, store, { read: async () => [], async write() {} }),
