@@ -94,6 +94,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary:
       'a release, the npm package and installations from git, of the last commit on an empty Debian 13',
     command: 'test/installation/build.check.ts',
+    usualS: 2124,
     covers: [...installation, 'package.json'],
     debian: ['mmdebstrap'],
   },
