@@ -12,10 +12,17 @@ import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { FileChange } from '../publish/compare-versions.ts'
 import type { Finding } from './gate.ts'
 
-/** Named after the hash of another file. A source map changes with each comment, and gzip records the time. */
-const derived = /\.(map|gz|br|zst|LICENSE\.txt)$/
-/** Nuxt sends the number of its latest build as immutable for a second. */
-const briefMaxAge = /\bmax-age=\d{1,3}\b/i
+/** Files that builds change under their names without harm. Their authors could not rename them. */
+const harmless = [
+  // Named after the hash of another file. A source map changes with each comment, and gzip records the time.
+  /\.(map|gz|br|zst|LICENSE\.txt)$/,
+  // Astro hashes the source of an image and its options, but not the output of the encoder.
+  /(^|\/)_astro\/.+\.[\w-]{8}_\w+\.(avif|webp|png|jpe?g)$/,
+  // Nuxt requests this file with the time as its query.
+  /(^|\/)builds\/latest\.json$/,
+]
+/** Joined values may contradict `immutable`. */
+const soonStale = /\b(no-cache|no-store|max-age=\d{1,3})\b/i
 
 export async function findChangedImmutable(
   changes: readonly FileChange[] | undefined,
@@ -23,7 +30,7 @@ export async function findChangedImmutable(
 ): Promise<Finding[]> {
   const changed = changes
     ?.flatMap(({ change, path }) => (change === 'changed' ? path : []))
-    .filter(path => !derived.test(path) && !settingsFiles.includes(path))
+    .filter(path => !harmless.some(pattern => pattern.test(path)) && !settingsFiles.includes(path))
     .filter(path => !path.startsWith(`${privateFolder}/`))
   if (!changed?.length || live.root === undefined) return []
   const bytes = await readSiteFile(live.get, live.root, '_headers', headersBytesMax).catch(withoutFault)
@@ -33,7 +40,7 @@ export async function findChangedImmutable(
     const own = headers.find({ segments })
     if (!own?.without.has('cache-control')) return isHashed(segments)
     const value = own.set.filter(([name]) => name.toLowerCase() === 'cache-control').join()
-    return /\bimmutable\b/i.test(value) && !briefMaxAge.test(value)
+    return /\bimmutable\b/i.test(value) && !soonStale.test(value)
   })
   const what = 'Files that browsers cache as immutable have changed'
   const advice =

@@ -59,6 +59,17 @@ test('the undo has the options without which it would be refused', async () => {
   assert.equal(encrypted.undo, 'rollback shop OLD --if-live NEW --make-public')
 })
 
+test('a live version that does not arrive in time gives a warning', async t => {
+  const [live, next] = [await buildFixture({ a: '1' }), await buildFixture({ a: '2' })]
+  const name = { label: 'shop', contenthash: contenthashOf(live.root), isClearedFirst: false }
+  using replaced = new ReplacedVersion(name, () => new Promise(() => {}), next)
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const inspecting = replaced.inspect()
+  t.mock.timers.tick(20_000)
+  const { changes, findings } = await inspecting
+  assert.deepEqual([changes, findings.map(({ isWarning }) => isWarning)], [undefined, [true]])
+})
+
 test('the assets of a site with very many pages are still compared', async () => {
   const version = (text: string) =>
     buildFixture({

@@ -44,6 +44,12 @@ const bytesMax = 32 * 1024 * 1024
 const graceMs = 1000
 /** How long a publication waits for the changes of assets. */
 const assetsMs = 20_000
+const notCompared: Finding = {
+  check: 'changed-immutable',
+  what: `The live version could not be compared within ${assetsMs / 1000} s`,
+  advice: 'Its immutable files were not checked, and its scripts stay for at most three publications.',
+  isWarning: true,
+}
 
 export class ReplacedVersion implements Disposable {
   readonly #name: OwnedName
@@ -75,7 +81,9 @@ export class ReplacedVersion implements Disposable {
   async inspect(): Promise<{ changes: FileChange[] | undefined; findings: Finding[] }> {
     const live = { root: this.#root, get: this.#get }
     const comparing = this.#comparison.then(all => all ?? this.#compareFiles(true).catch(withoutFault))
-    const changes = await within(realClock, assetsMs, comparing)
+    const outcome = await within(realClock, assetsMs, Promise.all([comparing]))
+    if (outcome === undefined) return { changes: undefined, findings: [notCompared] }
+    const [changes] = outcome
     return { changes, findings: await findChangedImmutable(changes, live) }
   }
 
