@@ -20,7 +20,6 @@ import {
   codeKeptMs,
   type EarlierCode,
   endOfDay,
-  findEarlierCode,
   withCode,
   withoutCode,
 } from '../../registry-contract/signed/earlier-code.ts'
@@ -39,8 +38,8 @@ type Path = readonly string[]
 interface Replacement {
   readonly name: string
   readonly live: string
-  /** The list of kept versions that this publication replaces. */
-  readonly kept: readonly NotedVersion[]
+  /** Earlier code so far. An expired folder stays in the list, or edges would search the last versions for its files again. */
+  readonly code: EarlierCode | undefined
   /** Undefined if the versions could not be compared. */
   readonly changes: readonly FileChange[] | undefined
 }
@@ -51,13 +50,10 @@ const entriesMax = 1_000_000
 export async function keepEarlierCode(
   session: CodeSession,
   versions: readonly NotedVersion[],
-  { name, live, kept, changes }: Replacement,
+  { name, live, code, changes }: Replacement,
 ): Promise<NotedVersion[]> {
   const { get } = session.blocks
   const list = versions.map(withoutCode)
-  const found = findEarlierCode(kept)
-  const days = found?.days.filter(day => endOfDay(day) + codeKeptMs > Date.now()) ?? []
-  let code: EarlierCode | undefined = found && days.length > 0 ? { root: found.root, days } : undefined
   const removed = changes?.flatMap(({ change, path }) => (change === 'removed' ? [path.split('/')] : []))
   const paths = removed?.filter(isHashedCode) ?? []
   if (code === undefined && paths.length === 0) return list
@@ -68,18 +64,17 @@ export async function keepEarlierCode(
   // Unencrypted functions do not tell which files are their sources, or which ones they guard.
   const hasPublicCode = before.hasFunctions && before.keyId === undefined
   const hasEncryptedFiles = before.guards.has('guarded files') || before.guards.has('encrypted rules')
-  let isWhole = changes !== undefined && !hasPublicCode && !hasEncryptedFiles
+  let isPartial = changes === undefined || hasPublicCode || hasEncryptedFiles
   try {
     if (paths.length > 0 && !hasPublicCode) code = await addCode(session, name, parseCid(live), paths, code)
   } catch (error) {
     if (!isFault(error)) throw error
-    isWhole = false
+    isPartial = true
     session.account.chain.onWarning?.(
-      `The scripts of the replaced version stay for only three publications: ${error.message}`,
+      `The scripts of the replaced version stay for at most three publications: ${error.message}`,
     )
   }
-  const position = isWhole ? 0 : list.length - 1
-  return code === undefined ? list : list.with(position, withCode(list[position]!, code))
+  return code === undefined ? list : list.with(0, withCode(list[0]!, { ...code, isPartial }))
 }
 
 /** The oldest days give way if the folder exceeds the size of a site. */
@@ -91,9 +86,10 @@ async function addCode(
   code: EarlierCode | undefined,
 ): Promise<EarlierCode | undefined> {
   const { get } = session.blocks
+  const earlierDays = code?.days.filter(day => endOfDay(day) + codeKeptMs > Date.now()) ?? []
   const [served, folders] = await Promise.all([
     withoutHidden(get, live, paths),
-    entriesOf(get, code && parseCid(code.root)),
+    entriesOf(get, earlierDays.length > 0 ? parseCid(code!.root) : undefined),
   ])
   if (served.length === 0) return code
   const blocks = new Map<string, { bytes: number; from: Block }>()
@@ -101,7 +97,7 @@ async function addCode(
   const today = Math.floor(Date.now() / dayMs)
   const folder = await copyFiles(get, served, live, folders.get(`${today}`)?.cid, add)
   folders.set(`${today}`, { ...folder, name: `${today}` })
-  const days = [...new Set([today, ...(code?.days ?? [])])].slice(0, codeDaysMax)
+  const days = [...new Set([today, ...earlierDays])].slice(0, codeDaysMax)
   for (; ; days.pop()) {
     const { cid } = await buildDirectory(
       days.flatMap(day => folders.get(`${day}`) ?? []),
@@ -150,6 +146,8 @@ async function copyFiles(
 }
 
 async function entriesOf(get: GetBlock, folder: CID | undefined): Promise<Map<string, Link>> {
-  const links = folder === undefined ? [] : await Array.fromAsync(listDirectory(get, folder, { entriesMax }))
-  return new Map(links.map(link => [link.name, link]))
+  const entries = new Map<string, Link>()
+  for await (const link of folder ? listDirectory(get, folder, { entriesMax }) : [])
+    entries.set(link.name, link)
+  return entries
 }

@@ -9,6 +9,7 @@ import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
+import { findEarlierCode } from '../../registry-contract/signed/earlier-code.ts'
 import {
   keptVersionsMax,
   messageLengthMax,
@@ -87,6 +88,8 @@ export interface NoteList {
   readonly notes: VersionNote[]
   /** Times that the next list of kept versions must exceed. */
   readonly listedAt: readonly number[]
+  /** Earlier code that edges accept. Signing any other again could give its author the files of another site. */
+  readonly codeRoots?: readonly string[]
   /** Whether the notes were read ahead. Edges then refuse a list that would replace a later one. */
   readonly isEarly?: boolean
 }
@@ -100,7 +103,8 @@ export async function readNoteList(
 ): Promise<NoteList> {
   const answers = await askForNotes(chain, edges, name)
   const notes = await signedNotes(chain, name, answers, rights)
-  return { notes, listedAt: answers.map(answer => answer?.listedAt ?? 0) }
+  const codeRoots = answers.flatMap(answer => answer?.codeRoot ?? [])
+  return { notes, listedAt: answers.map(answer => answer?.listedAt ?? 0), codeRoots }
 }
 
 /** As `readNotes`, and the earlier lists of kept versions. Faults: chain/*. */
@@ -195,7 +199,7 @@ export async function keepVersions(
   session: NoteSession,
   name: OwnedName,
   { root, source, dropEarlier, newKey, startedAt, changes }: NextLiveVersion,
-  { notes, listedAt, isEarly }: NoteList,
+  { notes, listedAt, codeRoots, isEarly }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
   const live = cidOf(name.contenthash)
   // Edges keep one list. If a colleague has published meanwhile, replacing it would take all earlier versions offline.
@@ -213,10 +217,12 @@ export async function keepVersions(
   const { branch: _, ...first } = { ...(root === live ? republished(kept, root, given) : given), root }
   // See `deletesEarlier` for the repeated root.
   const listed = [first, ...(isDeleted ? [{ root }] : isDropped ? [] : earlier)].slice(0, keptVersionsMax)
+  const found = findEarlierCode(kept)
+  const code = found && codeRoots?.includes(found.root) ? found : undefined
   const versions =
     isDeleted || isDropped || live === undefined
       ? listed
-      : await keepEarlierCode(session, listed, { name: name.label, live, kept, changes })
+      : await keepEarlierCode(session, listed, { name: name.label, live, code, changes })
   const at = timeAfter([last?.at ?? 0, ...listedAt], startedAt ?? Date.now())
   const condition = isEarly ? { listedAt: Math.max(0, ...listedAt) } : {}
   const sent = await sendNote(session, name.label, { at, isPreview: false, versions }, condition).catch(

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realClockHistory } from '../../base/io/real-clock-history.ts'
@@ -15,6 +15,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { findEarlierCode } from '../../registry-contract/signed/earlier-code.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { agreedSenders } from '../../services/access/agreed-calls.ts'
 import type { Caller } from '../../services/access/key-check.ts'
@@ -195,6 +196,14 @@ export async function openKeptVersions(
   parts.content.spareWhileThereIsRoom(() => kept.listedRoots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   let guard: PreviewGuard | undefined
+  /** Earlier code has never been live, so its CID could open the files of another site. The list counts without it. */
+  const mayUseCode = async (label: string, note: VersionNote): Promise<boolean> => {
+    const code = note.isPreview ? undefined : findEarlierCode(note.versions)
+    const by = code && signerOfNote(rules.network, label, note)
+    if (code === undefined || by === undefined || !rules.mayPublish(by, label)) return false
+    await guard?.requireVersion(by, code.root)
+    return true
+  }
   return {
     kept,
     noteSignersOf: (account, label) =>
@@ -233,6 +242,7 @@ export async function openKeptVersions(
         return {
           notes: visible.map(({ note }) => note),
           listedAt: kept.listedAt(name),
+          codeRoot: kept.listedCode(name)?.root,
           ...(hasPast && { past: pastLists.of(name) }),
         }
       }),
@@ -243,18 +253,14 @@ export async function openKeptVersions(
         const by = body.isPreview ? signerOfNote(rules.network, params.name, body) : undefined
         if (by !== undefined && rules.mayPreview(by, params.name))
           for (const { root } of body.versions) await guard?.requireVersion(by, root)
-        // Earlier code is served without having been live, so its CID could otherwise open the files of another site.
-        const code = body.isPreview ? undefined : findEarlierCode(body.versions)
-        const publisher = code && signerOfNote(rules.network, params.name, body)
-        if (code && publisher && rules.mayPublish(publisher, params.name))
-          await guard?.requireVersion(publisher, code.root)
+        const isCodeChecked = await mayUseCode(params.name, body).catch(withoutFault)
         const listedAt = kept.listedAt(params.name) ?? 0
         // Another edge may have passed this note on already.
         const isOutdated = query.listedAt !== undefined && listedAt > query.listedAt && listedAt !== body.at
         // Others must not learn when the site was published.
         if (isOutdated && rules.mayPublish(signerOfNote(rules.network, params.name, body) ?? '', params.name))
           throw new Fault('publish/conflict', `the kept versions of ${params.name} have changed`)
-        const added = kept.add(params.name, body)
+        const added = kept.add(params.name, body, isCodeChecked)
         if (cancelChange !== undefined) changed()
         // The publisher sends to all live edges too, so it need not wait for a silent one here.
         if (added !== undefined) void notes.spread(params.name, added)

@@ -11,30 +11,31 @@ export interface EarlierCode {
   readonly root: string
   /** Days since the epoch, the newest first. */
   readonly days: readonly number[]
+  /** Whether code of the replaced version may be missing from the folder. */
+  readonly isPartial?: boolean
 }
 
 export const codeKeptMs = 7 * dayMs
 /** A week and the current day. */
 export const codeDaysMax = 8
 
-const format = new RegExp(`^code (b[a-z2-7]{9,119})((?: \\d{1,6}){1,${codeDaysMax}})$`)
+const format = new RegExp(`^(some )?code (b[a-z2-7]{9,119})((?: \\d{1,6}){1,${codeDaysMax}})$`)
 
 export const endOfDay = (day: number): number => (day + 1) * dayMs
 
-/** The folder has the code of the versions after `position`. That of the others may be missing from it. */
-export function findEarlierCode(
-  versions: readonly NotedVersion[],
-): (EarlierCode & { readonly position: number }) | undefined {
-  for (const [position, { branch = '' }] of versions.entries()) {
-    const [, root, days] = format.exec(branch) ?? []
-    if (root !== undefined) return { root, days: days!.trim().split(' ').map(Number), position }
-  }
-  return undefined
+/**
+ * Only the first version counts. A command that does not know the folder moves it down the list, without checking
+ * that the next version protects it.
+ */
+export function findEarlierCode([first]: readonly NotedVersion[]): EarlierCode | undefined {
+  const [, some, root, days] = format.exec(first?.branch ?? '') ?? []
+  if (root === undefined) return undefined
+  return { root, days: days!.trim().split(' ').map(Number), isPartial: some !== undefined }
 }
 
 export const withoutCode = ({ branch: _, ...version }: NotedVersion): NotedVersion => version
 
-export const withCode = (version: NotedVersion, { root, days }: EarlierCode): NotedVersion => ({
+export const withCode = (version: NotedVersion, { root, days, isPartial }: EarlierCode): NotedVersion => ({
   ...version,
-  branch: `code ${root} ${days.join(' ')}`,
+  branch: `${isPartial ? 'some ' : ''}code ${root} ${days.join(' ')}`,
 })

@@ -8,13 +8,13 @@ import { timeAfter } from '../../base/ordered-time.ts'
 import { dayMs } from '../../base/time-units.ts'
 import { versionLabel } from '../../edge/sites/version-hosts.ts'
 import { withCode } from '../../registry-contract/signed/earlier-code.ts'
-import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
+import type { NotedVersion, VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { noteText } from '../../registry-contract/signed/version-note.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { TestNetwork } from '../testing-host.ts'
 import { KeptVersions } from './kept-versions.ts'
 import { LiveHistory } from './live-history.ts'
-import { noteKind, type StoredNote, trimNotes } from './note-statements.ts'
+import { noteKind, type StoredNote, storedNote, trimNotes } from './note-statements.ts'
 
 const [owner, builder] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
 const accountOf = ({ address }: Wallet): string => address.toLowerCase()
@@ -24,6 +24,11 @@ const [live, earlier, draft] = [await rootOf('live'), await rootOf('earlier'), a
 function noteOf(by: Wallet, isPreview: boolean, ...roots: string[]): VersionNote {
   const note = { at: 1000, isPreview, versions: roots.map(root => ({ root })) }
   return { ...note, signature: by.signMessageSync(noteText('test', 'shop', note)) }
+}
+
+function listOf(...versions: NotedVersion[]): VersionNote {
+  const note = { at: 1000, isPreview: false, versions }
+  return { ...note, signature: owner.signMessageSync(noteText('test', 'shop', note)) }
 }
 
 /** An edge of a private network. `startEdge` adds another one. */
@@ -231,8 +236,7 @@ test('earlier code is stored and served for a week after the end of its day', as
   let now = 3 * dayMs
   const { kept, name } = await start(() => now)
   const code = { root: draft, days: [2, 0] }
-  const note = { at: now, isPreview: false, versions: [withCode({ root: live }, code), { root: earlier }] }
-  kept.add('shop', { ...note, signature: owner.signMessageSync(noteText('test', 'shop', note)) })
+  kept.add('shop', listOf(withCode({ root: live }, code), { root: earlier }), true)
   const stateAt = (at: number) => {
     now = at
     return [kept.earlierCode('shop', live)?.days, [...kept.roots()].includes(draft)]
@@ -244,6 +248,24 @@ test('earlier code is stored and served for a week after the end of its day', as
   now = 3 * dayMs
   name.root = await rootOf('not listed')
   assert.equal(kept.earlierCode('shop', name.root), undefined)
+})
+
+test('earlier code ends when a command of release 0.10.0 publishes, which may have removed its protection', async () => {
+  const { kept } = await start()
+  kept.add('shop', listOf({ root: live }, withCode({ root: earlier }, { root: draft, days: [0] })), true)
+  assert.deepEqual([kept.earlierCode('shop', live), kept.earlierRoots('shop', live)], [undefined, [earlier]])
+})
+
+test('earlier code counts only after an edge has checked that its signer may use it', async () => {
+  const { kept, notes, startEdge } = await start()
+  const other = await startEdge(2)
+  const list = listOf(withCode({ root: live }, { root: draft, days: [0] }), { root: earlier })
+  // An edge of release 0.10.0 passes on every list that a publisher has signed.
+  const unchecked = storedNote('test', 'shop', accountOf(owner), list)
+  notes.add('shop', unchecked)
+  assert.deepEqual([kept.listedCode('shop'), [...kept.roots()]], [undefined, [earlier]])
+  notes.add('shop', other.kept.add('shop', list, true)!)
+  assert.deepEqual([notes.add('shop', unchecked), kept.listedCode('shop')?.root], ['old', draft])
 })
 
 test('a list of release 0.10.0 keeps the code of its versions for a week', async () => {

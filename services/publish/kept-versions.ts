@@ -52,11 +52,14 @@ export class KeptVersions {
   }
 
   /** Stores the note of a client, and returns it if it is new. Faults: name/invalid, publish/refused, store/full. */
-  add(label: string, note: VersionNote): StoredNote | undefined {
+  add(label: string, note: VersionNote, isCodeChecked = false): StoredNote | undefined {
     const { network, nameOf, notes } = this.#options
     const name = nameOf(label)
     if (name === undefined) throw new Fault('name/invalid', `this edge serves no name ${label}`)
-    const stored = storedNote(network, label, name.owner, note)
+    const stored = {
+      ...storedNote(network, label, name.owner, note),
+      ...(isCodeChecked && { isCodeChecked }),
+    }
     const verdict = notes.add(label, stored)
     if (verdict === 'unproven') throw unsigned(label)
     return verdict === 'new' ? stored : undefined
@@ -139,7 +142,8 @@ export class KeptVersions {
 
   /** As `earlierCode`, even if it has expired. */
   listedCode(label: string): EarlierCode | undefined {
-    return findEarlierCode(this.#listOf(label)?.versions ?? [])
+    const list = this.#listOf(label)
+    return list?.isCodeChecked && findEarlierCode(list.note.versions)
   }
 
   /**
@@ -149,16 +153,15 @@ export class KeptVersions {
   earlierRoots(label: string, root: string): string[] {
     const { nameOf, clockHistory } = this.#options
     const list = nameOf(label)?.root === root ? this.#listOf(label) : undefined
-    if (list === undefined || clockHistory.hasAge(list.at, codeKeptMs)) return []
-    const { position = list.versions.length } = findEarlierCode(list.versions) ?? {}
-    const roots = list.versions.slice(0, position + 1).map(version => version.root)
-    return roots.filter(one => one !== root).slice(0, earlierMax)
+    if (list === undefined || clockHistory.hasAge(list.note.at, codeKeptMs)) return []
+    const isWhole = list.note.versions[0]!.root === root && this.listedCode(label)?.isPartial === false
+    return isWhole ? [] : this.earlierVersions(label).slice(0, earlierMax)
   }
 
   /** Returns the roots of the kept versions without the live one, the newest first. */
   earlierVersions(label: string): string[] {
     const live = this.#options.nameOf(label)?.root
-    const versions = this.#listOf(label)?.versions ?? []
+    const versions = this.#listOf(label)?.note.versions ?? []
     return versions.flatMap(({ root }) => (root === live ? [] : root))
   }
 
@@ -194,8 +197,8 @@ export class KeptVersions {
     return this.#options.notes.labels()
   }
 
-  #listOf(label: string): VersionNote | undefined {
-    return this.notesOf(label).find(note => !note.isPreview)
+  #listOf(label: string): StoredNote | undefined {
+    return this.signedNotesOf(label).find(({ note }) => !note.isPreview)
   }
 
   #named(label: string, hostLabel: string): FoundVersion[] {

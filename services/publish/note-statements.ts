@@ -14,6 +14,8 @@ export interface StoredNote {
   /** The signer, stored to avoid signature recovery on requests and at startup. */
   readonly by: string
   readonly note: VersionNote
+  /** Whether an edge has checked that the signer may use the earlier code of the list. Not every release does. */
+  readonly isCodeChecked?: true | undefined
 }
 
 export interface KeptName {
@@ -55,16 +57,17 @@ export function noteKind(rules: NoteRules, onAdded: NonNullable<StatementKind<St
   const { network, nameOf, now } = rules
   return {
     name: 'versions',
-    schema: noteSchema,
+    schema: v.object({ ...noteSchema.entries, isCodeChecked: v.optional(v.literal(true)) }),
     subjectOf: ({ note }) =>
       note.isPreview ? `${note.versions[0]!.root} ${branchOf(note) ?? ''}` : listSubject,
-    judge(label, { owner, by, note }, known) {
+    judge(label, stored, known) {
+      const { owner, by, note } = stored
       if (nameOf(label)?.owner !== owner) throw new Fault('name/invalid', `this edge serves no name ${label}`)
       if (note.isPreview && rules.previewTtlMs === 0) throw refused('this edge does not serve previews')
       // The time of a preview decides when it expires. That of the list of kept versions only orders the lists.
       if (note.isPreview ? isAhead(rules, note) : !isPlausibleTime(note.at, now()))
         throw refused('the date is in the future: is one of the clocks wrong?')
-      if (known !== undefined && stays(rules, label, known, note) && !isLater(note, known.note)) return 'old'
+      if (known !== undefined && stays(rules, label, known, note) && !isLater(stored, known)) return 'old'
       const isSigned = signerOfNote(network, label, note) === by
       if (isSigned && (note.isPreview ? rules.mayPreview : rules.mayPublish)(by, label)) return 'new'
       if (isSigned && !note.isPreview && rules.hasEverActed(by, label)) return 'unproven'
@@ -114,5 +117,8 @@ function stays(rules: NoteRules, label: string, known: StoredNote, added: Versio
 const isAhead = ({ now }: NoteRules, { at }: VersionNote): boolean => at > now() + aheadMsMax
 
 /** Two publishers may sign the same time, and all edges must choose the same note. */
-const isLater = (one: VersionNote, other: VersionNote): boolean =>
-  one.at === other.at ? noteText('', '', one) > noteText('', '', other) : one.at > other.at
+function isLater({ note, isCodeChecked }: StoredNote, known: StoredNote): boolean {
+  if (note.at !== known.note.at) return note.at > known.note.at
+  const [text, knownText] = [noteText('', '', note), noteText('', '', known.note)]
+  return text === knownText ? isCodeChecked === true && !known.isCodeChecked : text > knownText
+}

@@ -119,7 +119,7 @@ describe('earlier code', () => {
     const large = (build: number) => ({ ...filesOf(build), [scriptOf(build)]: `${build}`.repeat(200_000) })
     const warnings = []
     for (const build of [20, 21, 22, 23]) warnings.push(...(await publish('shop', large(build))))
-    assert.match(warnings.join(), /stay for only three publications/)
+    assert.match(warnings.join(), /stay for at most three publications/)
     await network.restart(offline!)
     await network.kill(restarted!)
     await network.restart(restarted!)

@@ -16,6 +16,7 @@ import { proofField, proofText } from '../../base/io/key-proofs.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
 import { createMeter } from '../../base/meter.ts'
+import { dayMs } from '../../base/time-units.ts'
 import { checkServer } from '../../cli/commands/edge/check-server.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
 import { signedGrant } from '../../client/access/signed-grant.ts'
@@ -468,16 +469,10 @@ describe('an unauthenticated client at a private network', () => {
       const signature = await wallet.sign(noteText(channel.holder.network, 'shop', note))
       const keep = { params: { name: 'shop' }, body: { ...note, signature } }
       await assert.rejects(callEdge(edge, publisherApi.keepVersions, keep), /not a version of your sites/)
-      const list = {
-        ...note,
-        isPreview: false,
-        versions: [withCode({ root }, { root: closedRoot, days: [1] })],
-      }
+      const code = { root: closedRoot, days: [Math.floor(Date.now() / dayMs)] }
+      const list = { ...note, isPreview: false, versions: [withCode({ root: own.root }, code)] }
       const body = { ...list, signature: await wallet.sign(noteText(channel.holder.network, 'shop', list)) }
-      await assert.rejects(
-        callEdge(edge, publisherApi.keepVersions, { ...keep, body }),
-        /not a version of your sites/,
-      )
+      await callEdge(edge, publisherApi.keepVersions, { ...keep, body })
       const way = { connect: edge.connect, headers: { authorization: await grant(allSites, versionsRoot) } }
       for (const cid of [...markedBlocks, closedRoot])
         for (const format of ['raw', 'car'])

@@ -182,6 +182,7 @@ export const publisherApi = defineRoutes({
       listedAt: v.optional(
         about(wholeNumber, 'The next list of kept versions needs a later time than this.'),
       ),
+      codeRoot: about(v.optional(v.string()), 'The earlier code of that list, if it counts.'),
     }),
   },
   usage: {
