@@ -1,13 +1,16 @@
-// Rule 38: no kept version, preview or object loses a block. Edges delete unreferenced blocks throughout a run.
+// Rule 38: no kept version, earlier code, preview or object loses a block. Edges delete unreferenced blocks throughout a run.
 //
 // No visitor asks for most kept versions, so their blocks are looked up on the disks.
 
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
 import { blockPathOf } from '../../content/io/block-files.ts'
 import { blocksBelow } from '../../content/io/stored-references.ts'
+import { findEarlierCode } from '../../registry-contract/signed/earlier-code.ts'
 import { keptRoots } from '../../services/backups/io/missing-parts.ts'
+import type { StoredNote } from '../../services/publish/note-statements.ts'
+import { fileOf, type Labelled } from '../../services/statement-table.ts'
 import { until } from '../harness/processes.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
@@ -49,9 +52,19 @@ async function keptVersions(edges: readonly Host[], team: Team): Promise<Map<str
       .map(({ version, root }) => ({ version, root: formatCid(parseCid(root)) }))
       .filter(({ root }) => lists.every(list => list.has(root)))
     if (!listed.some(({ version }) => version === live.value)) return []
-    return listed.map(({ version, root }) => [root, `${version} of ${name}`] as const)
+    const names = listed.map(({ version, root }) => [root, `${version} of ${name}`] as const)
+    const [code, ...others] = edges.map(edge => codeRootOf(edge, name))
+    const hasCode = code !== undefined && others.every(root => root === code)
+    return hasCode ? [...names, [code, `the earlier code of ${name}`] as const] : names
   })
   return new Map(kept)
+}
+
+function codeRootOf(edge: Host, name: string): string | undefined {
+  const text = readFileSync(join(dataOf(edge), fileOf('versions')), 'utf8')
+  const notes: Labelled<StoredNote>[] = JSON.parse(text).statements
+  const [, list] = notes.find(([label, { isCodeChecked }]) => label === name && isCodeChecked) ?? []
+  return list && findEarlierCode(list.note.versions)?.root
 }
 
 /** Whether one of the edges has all blocks of a version on its disk. */

@@ -81,7 +81,7 @@ export function writeVersion(folder: string, kind: SiteKind, version: string, mi
   const files = {
     'index.html': version,
     'data.bin': dataOf(version),
-    ...(kind === 'files' && { [staffPage.file]: staffPage.text }),
+    ...(kind === 'files' && { [staffPage.file]: staffPage.text, [`_astro/${version}.js`]: version }),
     ...(kind === 'app' && {
       '_functions.json': JSON.stringify({
         kv: ['SESSIONS'],
