@@ -38,7 +38,7 @@ type Path = readonly string[]
 interface Replacement {
   readonly name: string
   readonly live: string
-  /** Earlier code so far. An expired folder stays in the list, or edges would search the last versions for its files again. */
+  /** An expired folder stays in the list, or edges would search the last versions for its files again. */
   readonly code: EarlierCode | undefined
   /** Undefined if the versions could not be compared. */
   readonly changes: readonly FileChange[] | undefined

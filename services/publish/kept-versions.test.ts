@@ -250,7 +250,7 @@ test('earlier code is stored and served for a week after the end of its day', as
   assert.equal(kept.earlierCode('shop', name.root), undefined)
 })
 
-test('earlier code ends when a command of release 0.10.0 publishes, which may have removed its protection', async () => {
+test('earlier code ends with a command of release 0.10.0, which may remove its protection', async () => {
   const { kept } = await start()
   kept.add('shop', listOf({ root: live }, withCode({ root: earlier }, { root: draft, days: [0] })), true)
   assert.deepEqual([kept.earlierCode('shop', live), kept.earlierRoots('shop', live)], [undefined, [earlier]])

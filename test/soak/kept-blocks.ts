@@ -1,4 +1,5 @@
-// Rule 38: no kept version, earlier code, preview or object loses a block. Edges delete unreferenced blocks throughout a run.
+// Rule 38: no kept version, earlier code, preview or object loses a block.
+// Edges delete unreferenced blocks throughout a run.
 //
 // No visitor asks for most kept versions, so their blocks are looked up on the disks.
 
