@@ -24,12 +24,15 @@ const harmless = [
 /** Joined values may contradict `immutable`. */
 const soonStale = /\b(no-cache|no-store|max-age=\d{1,3})\b/i
 
+/** `returning` are the paths of `findReturningCode`. */
 export async function findChangedImmutable(
   changes: readonly FileChange[] | undefined,
   live: { readonly root: CID | undefined; readonly get: GetBlock },
+  returning: readonly string[] = [],
 ): Promise<Finding[]> {
   const changed = changes
     ?.flatMap(({ change, path }) => (change === 'changed' ? path : []))
+    .concat(returning)
     .filter(path => !harmless.some(pattern => pattern.test(path)) && !settingsFiles.includes(path))
     .filter(path => !path.startsWith(`${privateFolder}/`))
   if (!changed?.length || live.root === undefined) return []

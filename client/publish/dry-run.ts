@@ -14,6 +14,7 @@ import { findChangedImmutable } from '../gate/changed-immutable.ts'
 import { checkFiles, inspectCommit } from '../gate/check-version.ts'
 import { passGate } from '../gate/gate.ts'
 import { checkEnvironment } from '../gate/other-environment.ts'
+import { findReturningCode } from '../gate/returning-code.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
@@ -86,7 +87,10 @@ export async function planPublication(
   if (isLive) await passGate(await inspectCommit(site, commit, request), unasked)
   const liveTree = { root: live === undefined ? undefined : parseCid(live), get: blocks.get }
   const changes = await compareVersions(liveTree, localTree(imported))
-  if (isLive && !request.siteKey) await passGate(await findChangedImmutable(changes, liveTree), unasked)
+  if (isLive && !isFree && !request.siteKey) {
+    const returning = await findReturningCode(changes, next, blocks.get, site.notes).catch(withoutFault)
+    await passGate(await findChangedImmutable(changes, liveTree, returning), unasked)
+  }
   if (isLive && !isFree) {
     const change = { chain, edges, name: { label: name, contenthash: record.contenthash }, next: imported }
     for (const line of await describeWeakening(request, change))

@@ -98,7 +98,7 @@ export async function switchVersion(
   using compared = readBlocksFrom(session.monitor.live(), session.account.chain)
   using replaced = new ReplacedVersion(owned, compared.get, cid)
   const originWarning = await replaced.keepOrigin(request)
-  const { findings, changes } = await replaced.inspect()
+  const { findings, changes } = await replaced.inspect(() => session.notes(name))
   await passGate(
     findings.map(finding => ({ ...finding, isWarning: isReturn })),
     request,

@@ -38,7 +38,7 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   const inspecting = inspectCommit(liveSiteOf(session, owned.label), commit, request)
   inspecting.catch(() => {})
   const { ensureStored, ...summary } = await upload()
-  const { findings, changes: changedFiles } = await replaced.inspect()
+  const { findings, changes: changedFiles } = await replaced.inspect(() => session.notes(owned.label))
   await passGate([...(await inspecting), ...findings], request)
   await ensureStored()
   const live = await test.deploy({

@@ -8,9 +8,11 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
 import { findChangedImmutable } from '../gate/changed-immutable.ts'
 import type { Finding } from '../gate/gate.ts'
+import { findReturningCode } from '../gate/returning-code.ts'
 import type { AsksFirst } from '../operations/question.ts'
 import { keepOrigin } from '../proxy/keep-origin.ts'
 import { readProtection } from '../rules/keep-protection.ts'
@@ -78,13 +80,18 @@ export class ReplacedVersion implements Disposable {
   }
 
   /** Returns the changes that matter before going live. Those of pages may be missing, and all may be unknown. */
-  async inspect(): Promise<{ changes: FileChange[] | undefined; findings: Finding[] }> {
+  async inspect(
+    notes: () => Promise<readonly VersionNote[]> = async () => [],
+  ): Promise<{ changes: FileChange[] | undefined; findings: Finding[] }> {
     const live = { root: this.#root, get: this.#get }
     const comparing = this.#comparison.then(all => all ?? this.#compareFiles(true).catch(withoutFault))
-    const outcome = await within(realClock, assetsMs, Promise.all([comparing]))
+    const searching = comparing.then(all =>
+      findReturningCode(all, this.#next, this.#get, notes).catch(withoutFault),
+    )
+    const outcome = await within(realClock, assetsMs, Promise.all([comparing, searching]))
     if (outcome === undefined) return { changes: undefined, findings: [notCompared] }
-    const [changes] = outcome
-    return { changes, findings: await findChangedImmutable(changes, live) }
+    const [changes, returning] = outcome
+    return { changes, findings: await findChangedImmutable(changes, live, returning) }
   }
 
   /** Returns every change, or undefined if they are unknown. Call it when the publication is otherwise complete. */

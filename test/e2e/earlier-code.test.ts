@@ -90,6 +90,9 @@ describe('earlier code', () => {
     const changed = { ...filesOf(11), [scriptOf(11)]: 'edited' }
     await assert.rejects(publish('shop', changed), { code: 'publish/stopped' })
     assert.equal(await read(`shop/${scriptOf(11)}`), 'script 11')
+    const returning = { ...filesOf(11), [scriptOf(3)]: 'edited' }
+    await assert.rejects(publish('shop', returning), { code: 'publish/stopped' })
+    await publish('shop', { ...filesOf(11), [scriptOf(3)]: 'script 3' })
   })
 
   test('the rules of the site protect earlier code, and --drop-earlier deletes it', async () => {
