@@ -199,7 +199,6 @@ const purgeAt = ({ host }: Edge) => {
   const routes = serve(proxyApi.purge, checkPurgeKey(host), () => ({
     confirmed: [],
     unconfirmed: [],
-    unsupported: [],
   }))
   return (token: string, name = 'shop') =>
     callRoute(routes, proxyApi.purge, { params: { name }, authorization: `Bearer ${token}`, body: '{}' })

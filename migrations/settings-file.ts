@@ -1,4 +1,4 @@
-// Converts the text of an edge's settings file. Comments and the order stay, and release 0.9.0 accepts the result.
+// Converts the text of an edge's settings file. Comments and the order stay.
 //
 // The first start writes the result if it may. But a file in /etc or in a backup stays as it is, so each reader
 // converts it again (config/io/read-settings.ts).

@@ -8,8 +8,8 @@ import { projectRoot } from './harness/processes.ts'
 import { withRegistries } from './private-network.ts'
 import { testCache } from './tools.ts'
 
-/** Release 0.9.0. */
-export const previousRelease = 'a8192052d'
+/** Release 0.10.0. */
+export const previousRelease = '9a3ca6726'
 
 /**
  * Returns the folder of a built checkout of the commit, which runs with INXT_BUILT=on. The first call for a commit

@@ -560,7 +560,7 @@ describe('payments', () => {
     const { reports } = await callEdge(plain, paymentApi.reports, { query: { until: network.now } })
     assert.deepEqual(
       reports.map(report => [checkReport(report).peerKey, (report as { uses: unknown }).uses]),
-      [[edges[0].peerKey, []]],
+      [[edges[0].peerKey, undefined]],
     )
   })
 

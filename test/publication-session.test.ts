@@ -35,10 +35,10 @@ describe('a publication session', () => {
   after(() => chain[Symbol.asyncDispose]())
 
   /** The first edge of the profile gives no status. */
-  async function serve(t: TestContext, release = '0.9.0', access = () => 'public'): Promise<SessionOptions> {
+  async function serve(t: TestContext, release = '0.10.0', access = () => 'public'): Promise<SessionOptions> {
     const { addresses, folder } = chain
     const sequencer = chain.edges[0]!
-    const file = join(import.meta.dirname, 'releases', '0.9.0', 'responses.json')
+    const file = join(import.meta.dirname, 'releases', '0.10.0', 'responses.json')
     const status = { ...JSON.parse(await readFile(file, 'utf8'))['GET /inxt/status'], version: release }
     const server = createPinnedServer(async (request, response) => {
       if (request.method === 'GET') return void response.end(JSON.stringify(status))
@@ -74,16 +74,16 @@ describe('a publication session', () => {
   })
 
   test('an edge that is too old stops a publication, and says what to upgrade', async t => {
-    await assert.rejects(openSession(await serve(t, '0.8.0'), 'shop'), {
-      message: '127.0.0.1 runs inxt 0.8.0, which is too old for this release',
-      hint: /0\.9\.0 first/,
+    await assert.rejects(openSession(await serve(t, '0.9.0'), 'shop'), {
+      message: '127.0.0.1 runs inxt 0.9.0, which is too old for this release',
+      hint: /0\.10\.0 first/,
     })
   })
 
   test('an external wallet is not opened while the files are hashed, nor after that fails', async t => {
     t.after(() => withdrawKeys())
     const denied = Promise.withResolvers<void>()
-    const options = await serve(t, '0.9.0', () => {
+    const options = await serve(t, '0.10.0', () => {
       denied.resolve()
       return 'denied'
     })
@@ -131,7 +131,7 @@ describe('a publication session', () => {
     write(folder, { 'inxt-index': '1', 'inxt-worker.js': '2' })
     const encrypted = await hashFiles(await scanFolder(folder))
     const name = await session.prepareName({ name: 'diary', version: encrypted }, true)
-    assert.deepEqual([name.isClearedFirst, name.becomesEncrypted], [true, false])
+    assert.deepEqual([name.mayBecomeEncrypted, name.becomesEncrypted], [true, false])
   })
 
   test('the sequencer refuses one of two simultaneous changes, unless they are equal', async t => {

@@ -218,7 +218,6 @@ const edgeStatus = v.object({
     'The place of the edge. Absent if it makes no difference to DNS.',
   ),
   missingAddOns: about(v.array(v.string()), 'The edge runs without these native add-ons.'),
-  features: about(v.optional(texts), 'Constant. Release 0.9.0 demands it before it uses some routes.'),
   linksAllSites: about(v.boolean(), 'Every site with content has a DNSLink record (`ipfs.dnslink`).'),
   expiringNames: about(
     v.optional(
@@ -257,9 +256,8 @@ const edgeStatus = v.object({
     siteBytesMax: v.number(),
     siteBlocksMax: about(v.number(), 'A site has one block for each file, folder and 256 KiB.'),
     deniedSites: about(v.number(), 'The number of sites that the deny list refuses.'),
-    enforcesRules: about(v.optional(v.boolean()), 'Always true. Release 0.9.0 demands it.'),
-    takesFreeNames: about(v.optional(v.boolean()), 'In a private network, an upload may precede its name.'),
-    siteFormat: about(v.optional(v.number()), 'The newest format of site versions that the edge reads.'),
+    takesFreeNames: about(v.optional(v.boolean()), 'Always true. Release 0.10.0 demands it.'),
+    siteFormat: about(v.number(), 'The newest format of site versions that the edge reads.'),
     holds: about(texts, 'The CIDs whose content is stored completely.'),
   }),
   domains: about(

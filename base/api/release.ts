@@ -6,7 +6,7 @@ import * as v from 'valibot'
 import { Fault } from '../fault.ts'
 
 /** The previous release. No older one can share a network with this release, or run on its data. */
-export const oldestPeerRelease = '0.9.0'
+export const oldestPeerRelease = '0.10.0'
 
 /** Compares a version, or the output of `inxt --version`, with `oldestPeerRelease`. Negative if it is older. */
 export function compareWithOldest(version: string): number {

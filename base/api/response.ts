@@ -45,8 +45,6 @@ export class SentFault extends Fault {
 /** The edge lacks the route. */
 export class UnknownRouteFault extends SentFault {}
 
-export const upgradeHint = (edges: string): string => `Upgrade ${edges} to the release of this program.`
-
 /** Throws the Fault that the edge sent, or `edge/failed`. `edge` names the edge in messages. */
 export function readResponse<R extends JsonRoute>(
   route: R,
@@ -76,7 +74,7 @@ export function readResponse<R extends JsonRoute>(
       `${route.method} ${route.path} is unknown there`,
       status,
       {
-        hint: upgradeHint(edge),
+        hint: `Upgrade ${edge} to the release of this program.`,
       },
     )
   const ownCode = codeOf(status, code)

@@ -18,7 +18,6 @@ export interface Guard {
 
 export class NotPublic extends Error {
   constructor() {
-    // Release 0.9.0 demands this text.
     super('it has no public address, or that of an edge')
   }
 }

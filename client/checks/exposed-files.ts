@@ -37,9 +37,6 @@ async function findExposedFiles(chain: OpenChain, edges: readonly NetworkEdge[],
   const root = parseCid(version)
   // An encrypted `_proxy.json` cannot be read here, and the files under its rules are encrypted too.
   const own = await readProtection(blocks.get, root).catch(withoutFault)
-  const paths = [
-    ...(await readProtectedPaths(edges, name, chain)),
-    ...protectedPathsOfRules(own?.rules ?? []),
-  ]
+  const paths = [...(await readProtectedPaths(edges, name)), ...protectedPathsOfRules(own?.rules ?? [])]
   return await findPublicFiles(blocks.get, root, paths)
 }

@@ -67,7 +67,7 @@ test('the tick for the page does not count an edge that was not visited, and nam
 
 test('a domain with admitted edges is not visited at the other edges of its site', async () => {
   assert.match(`${await failuresWith([])}`, /127\.0\.0\.2/)
-  const list = { zone: domain, isFile: false, count: 1, gone: [], hasAddresses: false, isOutdated: false }
+  const list = { zone: domain, isFile: false, count: 1, gone: [], hasAddresses: false }
   assert.deepEqual(await failuresWith([list]), [])
 })
 

@@ -134,10 +134,7 @@ async function readIndexStart(root: CID, get: GetBlock): Promise<Uint8Array | un
   return index.kind === 'file' ? buffer(readFile({ get, cid: index.cid, end: indexStartBytes })) : undefined
 }
 
-/**
- * Whether an encrypted version replaces a readable one, or undefined if no edge tells. The name is then cleared first.
- * Release 0.9.0 demands that: its edges go on serving the readable version while they cannot fetch the new one.
- */
+/** Whether an encrypted version replaces a readable one, or undefined if no edge tells. */
 export async function becomesEncrypted(
   chain: OpenChain,
   edges: readonly NetworkEdge[],

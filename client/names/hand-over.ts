@@ -66,9 +66,7 @@ export async function confirmEndOfRules(
 ): Promise<void> {
   if (isPrivateNetwork(chain.addresses)) return
   if ((await readName(chain.reader, chain.addresses, name)).contenthash === '0x') return
-  const paths = (await readProtectedPaths(await edgesInRegistry(chain), name, chain)).flatMap(
-    rule => rule.paths,
-  )
+  const paths = (await readProtectedPaths(await edgesInRegistry(chain), name)).flatMap(rule => rule.paths)
   if (paths.length === 0) return
   await confirmWeakening(
     request,

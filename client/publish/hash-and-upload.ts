@@ -26,17 +26,10 @@ import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegati
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
-import {
-  type LocalVersion,
-  openChainOf,
-  openSession,
-  type Session,
-  type SessionOptions,
-} from './publication-session.ts'
+import { type LocalVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { readLiveRedirects } from './read-live-version.ts'
 import { localTree } from './read-local-folder.ts'
 import { requireNotReserved } from './reserved-labels.ts'
-import { requireReadable } from './site-format.ts'
 import { copiesCheck, type StoredSite } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import type { VersionSource } from './version-notes.ts'
@@ -123,7 +116,6 @@ export async function prepareUpload(
   })
   const session = stack.use(await openSession(request, name, preparing))
   const imported = await importing
-  if (isLive) await requireReadable(session, imported.root, request)
   const summary = summaryOf(name, imported)
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
@@ -178,10 +170,9 @@ export async function prepareUpload(
   return { session, owned, imported, upload }
 }
 
-/** A name cannot be released, so it is registered after the upload wherever the edges allow that. */
-function uploadsFirst({ isTeam, rights, reports, account }: Session): boolean {
-  if (!isTeam || !rights.isFree || publishingRefusal(rights, account.wallet.address)) return false
-  return reports.every(({ status }) => status === undefined || status.content.takesFreeNames)
+/** A name cannot be released, so a team registers it after the upload. */
+function uploadsFirst({ isTeam, rights, account }: Session): boolean {
+  return isTeam && rights.isFree && !publishingRefusal(rights, account.wallet.address)
 }
 
 /** A static site needs none of this code, which takes time to load. */
@@ -236,9 +227,7 @@ async function importFolder(request: FolderRequest, name: string): Promise<Impor
 async function readPathsToEncrypt(request: FolderRequest, name: string) {
   const { network, siteKey } = request
   const isNeeded = siteKey === undefined && (await addressesOf(network)).builtIn === undefined
-  return isNeeded
-    ? readProtectedPaths(network.edges, name, () => openChainOf(request, network.edges))
-    : undefined
+  return isNeeded ? readProtectedPaths(network.edges, name) : undefined
 }
 
 async function isTeam(network: Network): Promise<boolean> {

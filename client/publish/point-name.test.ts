@@ -33,7 +33,7 @@ describe('changes of a name that wait for a block', () => {
 
   async function readSite() {
     const { contenthash } = await account.registrar.record('shop')
-    return { label: 'shop', contenthash, isClearedFirst: false }
+    return { label: 'shop', contenthash }
   }
 
   test('a change that replaces one of an earlier block fails, and says how to restore that', async () => {

@@ -85,10 +85,10 @@ export function cidOf(contenthash: string): string | undefined {
 export interface OwnedName {
   readonly label: string
   readonly contenthash: string
-  /** Whether a separate transaction first takes the current version offline (see `becomesEncrypted`). */
-  readonly isClearedFirst: boolean
   /** Whether an encrypted version follows a plain one, also if the site was offline in between. */
   readonly becomesEncrypted?: boolean
+  /** Also set if no edge tells whether the last version was plain. */
+  readonly mayBecomeEncrypted?: boolean
   /** Whether this publication registered the name, which had no previous owner. */
   readonly isNew?: boolean
 }
@@ -105,14 +105,12 @@ export async function ownName(
   confirm: ConfirmCost,
   steps: Steps,
   {
-    clearsFirst = false,
     action,
     onWarning,
     known,
   }: {
     /** Rights that the caller has just read. */
     readonly known?: SiteRights
-    readonly clearsFirst?: boolean
     readonly action?: Action
     readonly onWarning?: ((text: string) => void) | undefined
   } = {},
@@ -139,18 +137,13 @@ export async function ownName(
   if (isFree && !isPrivate) await registrar.requireFree(name)
   const { rent, premium } = isFree ? await registrar.price(name, 1) : { rent: 0n, premium: 0n }
   const before = isFree ? '0x' : contenthash.toLowerCase()
-  const isClearedFirst = clearsFirst && before !== '0x'
   const next = root === undefined || before === contenthashOf(root) ? undefined : contenthashOf(root)
   if (next !== undefined && followsText(before) !== undefined)
     await steps.note(`after this, ${name} no longer ${followsText(before)}`)
   const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
-  const isPaid = costsMoney ? isFree || isClearedFirst || next !== undefined : isFree && !isPrivate
+  const isPaid = costsMoney ? isFree || next !== undefined : isFree && !isPrivate
   if (isPaid && wallet.print === undefined) {
-    const expenses = await expensesOf(account, name, {
-      price: isFree ? rent + premium : undefined,
-      isClearedFirst,
-      next,
-    })
+    const expenses = await expensesOf(account, name, isFree ? rent + premium : undefined, next)
     const hasBought = await buyMissingInxt({ confirm, steps }, wallet, chain.addresses, expenses)
     if (costsMoney && !hasBought) {
       const [gasPrice, balances] = await Promise.all([wallet.gasPrice(), chain.balancesOf(wallet.address)])
@@ -181,34 +174,23 @@ export async function ownName(
       return false
     }
   })
-  return { label: name, contenthash: before, isClearedFirst, isNew }
+  return { label: name, contenthash: before, isNew }
 }
 
-interface NameChange {
-  /** Set if the name has to be registered. */
-  readonly price: bigint | undefined
-  readonly isClearedFirst: boolean
-  /** New content hash, if any. */
-  readonly next: string | undefined
-}
-
+/** `price` is set if the name has to be registered, and `next` is the new content hash, if any. */
 async function expensesOf(
   { chain, wallet, registrar }: Account,
   name: string,
-  { price, isClearedFirst, next }: NameChange,
+  price: bigint | undefined,
+  next: string | undefined,
 ): Promise<Expense[]> {
-  const estimated = async (what: string, contenthash: string): Promise<Expense> => {
-    const gas = await wallet.estimate(await registrar.calls.setContenthash(name, contenthash))
-    return { what, gas, inxt: 0n }
+  if (price === undefined) {
+    const gas = await wallet.estimate(await registrar.calls.setContenthash(name, next!))
+    return [{ what: `point ${name} to the new content`, gas, inxt: 0n }]
   }
-  if (price === undefined && !isClearedFirst)
-    return [await estimated(`point ${name} to the new content`, next!)]
   const commitGas = await estimateCommit(wallet.estimate, chain.addresses)
-  const first =
-    price === undefined
-      ? await estimated(`take the readable version of ${name} offline`, '0x')
-      : registrationExpense(name, commitGas, price)
-  return next === undefined ? [first] : [first, pointingExpense(name, commitGas)]
+  const registration = registrationExpense(name, commitGas, price)
+  return next === undefined ? [registration] : [registration, pointingExpense(name, commitGas)]
 }
 
 export interface PointedName {
@@ -230,16 +212,15 @@ const checkAgeMsMax = 300
  */
 export async function pointName(
   account: Account,
-  { label, contenthash: expected, isClearedFirst }: OwnedName,
+  { label, contenthash: expected }: OwnedName,
   root: CID | string,
   ready?: Promise<unknown>,
 ): Promise<PointedName> {
   const { chain, wallet } = account
   const contenthash = contenthashOf(root)
-  const replaced = isClearedFirst ? '0x' : expected
   const record = readAhead(() => readName(chain.reader, chain.addresses, label), checkAgeMsMax)
-  const call = await replacingCall(account, label, replaced, contenthash)
-  if (contenthash !== expected && !isClearedFirst) wallet.prepare?.(call)
+  const call = await replacingCall(account, label, expected, contenthash)
+  if (contenthash !== expected) wallet.prepare?.(call)
   await ready
   const before = await record()
   const hasZone = before.zonehash !== '0x'
@@ -248,17 +229,10 @@ export async function pointName(
   if (present === contenthash)
     return { sequence: before.sequence, transaction: undefined, blockNumber: 0, hasZone, nameExpiresAt }
   if (present !== expected) throw conflict(label, present)
-  if (isClearedFirst) await wallet.send(await replacingCall(account, label, expected, '0x'))
   const { transaction, blockNumber } = await wallet.send(call)
   if (!isPrivateNetwork(chain.addresses))
-    await requireUncontested(chain, label, { blockNumber, replaced, contenthash })
-  return {
-    sequence: before.sequence + (isClearedFirst ? 2 : 1),
-    transaction,
-    blockNumber,
-    hasZone,
-    nameExpiresAt,
-  }
+    await requireUncontested(chain, label, { blockNumber, replaced: expected, contenthash })
+  return { sequence: before.sequence + 1, transaction, blockNumber, hasZone, nameExpiresAt }
 }
 
 /** Returns the call that changes the content of a name from `expected` to `next`. */

@@ -28,7 +28,6 @@ import { confirmPreviewBuild } from './preview-build.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { readLiveRedirects } from './read-live-version.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
-import { requireReadable } from './site-format.ts'
 import { siteUrls } from './site-urls.ts'
 import { copiesCheck, type StoredSite, storeCopies } from './store-copies.ts'
 import { confirmLaterVersion, type UndoOptions } from './undo.ts'
@@ -85,7 +84,6 @@ export async function switchVersion(
   const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
-  await requireReadable(session, cid, request, { isReturn })
   const { builtFor } = (await listPreviews()).find(preview => preview.cid === root) ?? {}
   // A rollback can name a preview too. A plain one may have the same files as an earlier version.
   if (!isReturn || (builtFor ?? previews) !== previews)
@@ -167,7 +165,7 @@ class StoredVersion {
     const { account, edges } = this.#session
     const paths = account.chain.addresses.builtIn
       ? undefined
-      : await readProtectedPaths(edges, this.#request.name, account.chain)
+      : await readProtectedPaths(edges, this.#request.name)
     const readLive = () => readLiveRedirects({ ...this.#request, site: this.#request.name })
     return importVersion(folder, this.#root, { ...this.#request, readLiveRedirects: readLive }, paths)
   }

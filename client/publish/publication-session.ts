@@ -244,12 +244,7 @@ export class Session implements Delivery, AsyncDisposable {
     const encrypts = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
     const { onWarning } = this.#options
-    const terms = {
-      clearsFirst: encrypts !== false,
-      onWarning,
-      known: rights,
-      action: isLive ? 'publish' : 'publish-previews',
-    } as const
+    const terms = { onWarning, known: rights, action: isLive ? 'publish' : 'publish-previews' } as const
     await beforeRegistration?.()
     const owned = await ownName(
       account,
@@ -259,7 +254,7 @@ export class Session implements Delivery, AsyncDisposable {
       this.steps,
       terms,
     )
-    return { ...owned, becomesEncrypted: encrypts === true }
+    return { ...owned, becomesEncrypted: encrypts === true, mayBecomeEncrypted: encrypts !== false }
   }
 
   /** Returns the notes of the site, without another round trip if they were read ahead. */

@@ -10,10 +10,10 @@ import { ReplacedVersion } from './replaced-version.ts'
 async function replace(
   before: Tree | undefined,
   after: Tree,
-  { get, isClearedFirst = false }: { get?: GetBlock; isClearedFirst?: boolean } = {},
+  { get, mayBecomeEncrypted = false }: { get?: GetBlock; mayBecomeEncrypted?: boolean } = {},
 ) {
   const [live, next] = [await buildFixture(before ?? {}), await buildFixture(after)]
-  const name = { label: 'shop', contenthash: before ? contenthashOf(live.root) : '0x', isClearedFirst }
+  const name = { label: 'shop', contenthash: before ? contenthashOf(live.root) : '0x', mayBecomeEncrypted }
   let reads = 0
   const counting: GetBlock = cid => {
     reads++
@@ -55,7 +55,7 @@ test('the undo has the options without which it would be refused', async () => {
   const secure = { ...site, '_proxy.json': '{ "httpsOnly": true }' }
   assert.equal((await replace(site, secure)).undo, 'rollback shop OLD --if-live NEW --weaken-protection')
   assert.equal((await replace(secure, site)).undo, 'rollback shop OLD --if-live NEW')
-  const encrypted = await replace(site, { a: '1' }, { isClearedFirst: true })
+  const encrypted = await replace(site, { a: '1' }, { mayBecomeEncrypted: true })
   assert.equal(encrypted.undo, 'rollback shop OLD --if-live NEW --make-public')
 })
 

@@ -160,10 +160,10 @@ export class ReplacedVersion implements Disposable {
   }
 
   async #undoArgs(): Promise<string[] | undefined> {
-    const { label, contenthash, isClearedFirst } = this.#name
+    const { label, contenthash, mayBecomeEncrypted } = this.#name
     const args = undoArgsOf(label, contenthash, contenthashOf(this.#next.root))
     if (args === undefined || args[0] === 'unpublish') return args
-    if (isClearedFirst) args.push('--make-public')
+    if (mayBecomeEncrypted) args.push('--make-public')
     if (await within(realClock, graceMs, this.#addsProtection)) args.push('--weaken-protection')
     return args
   }

@@ -7,7 +7,7 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import type { PublishRequest } from './publish.ts'
 import { requestPages } from './request-pages.ts'
 
-const file = new URL('../../test/releases/0.9.0/responses.json', import.meta.url)
+const file = new URL('../../test/releases/0.10.0/responses.json', import.meta.url)
 const status = JSON.stringify(JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status'])
 const [far, near] = ['127.0.0.1', '127.0.0.2']
 

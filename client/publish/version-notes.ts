@@ -211,7 +211,7 @@ export async function keepVersions(
   const isDeleted = dropEarlier === true || name.becomesEncrypted === true
   const isDropped =
     earlier.length > 0 &&
-    (isDeleted || name.isClearedFirst || newKey === true || (await addsGuard(session, live!, root)))
+    (isDeleted || name.mayBecomeEncrypted || newKey === true || (await addsGuard(session, live!, root)))
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
   const given = source ?? (known && withAuthor(session, name.label, known, notes))
   const { branch: _, ...first } = { ...(root === live ? republished(kept, root, given) : given), root }

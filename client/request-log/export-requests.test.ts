@@ -4,7 +4,6 @@ import { Fault } from '../../base/fault.ts'
 import type { ExportedPage, LoggedRequest } from '../../services/request-log/api.ts'
 import { exportFormats } from './export-formats.ts'
 import { type EdgePages, mergePages } from './export-requests.ts'
-import { filtered } from './read-requests.ts'
 
 const lineAt = (at: number): LoggedRequest => {
   return {
@@ -53,13 +52,6 @@ test('an export is complete if the logs are older than the site', async () => {
   const isComplete = async (publishedAt: number) =>
     (await mergePages([edge('a', [[9]], { beginsAt: 5 })], request, publishedAt)).isComplete
   assert.deepEqual([await isComplete(6), await isComplete(4)], [true, false])
-})
-
-test('lines that the filter should have left out are refused', () => {
-  const page = { requests: [{ ...lineAt(1), country: 'DE' }] }
-  assert.equal(filtered(page, { country: 'de', slowerThanMs: 0 }), page)
-  for (const query of [{ country: 'BR' }, { slowerThanMs: 500 }])
-    assert.throws(() => filtered(page, query), /needs an upgrade/)
 })
 
 test('no page is read while the output is blocked, or after an abort', async t => {

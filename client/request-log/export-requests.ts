@@ -9,14 +9,7 @@ import { renewedGrant } from '../edges/edge-logs.ts'
 import { reportMissingEdges } from '../edges/incomplete-list.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { type ExportFormat, exportFormats } from './export-formats.ts'
-import {
-  type EdgeLogState,
-  filtered,
-  firstPublishedAt,
-  hasFailed,
-  noteOn,
-  type RequestQuery,
-} from './read-requests.ts'
+import { type EdgeLogState, firstPublishedAt, hasFailed, noteOn, type RequestQuery } from './read-requests.ts'
 import { type RequestLogLine, withLog } from './site-logs.ts'
 
 export interface ExportRequest extends SiteRequest, Omit<RequestQuery, 'limit' | 'sinceMs'> {
@@ -78,7 +71,7 @@ export async function exportRequests(request: ExportRequest): Promise<ExportedRe
             timeoutMs,
             params: { name: log.name },
             query: { ...query, cursor },
-          }).then(page => filtered(page, terms)),
+          }),
       }),
     )
     const publishedAt = request.sinceMs && (await firstPublishedAt(request, log.name).catch(withoutFault))

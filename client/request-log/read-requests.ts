@@ -1,7 +1,7 @@
 // Searches the past requests of a site at all its edges, and says what is missing.
 
 import * as v from 'valibot'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
@@ -98,9 +98,9 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
     const authorization = await renewedGrant(log)()
     const call = { authorization, timeoutMs, params: { name }, query }
     const answers = edges.map(async edge => {
-      const answer = await callEdge(edge, requestLogApi.requests, call)
-        .then(page => filtered(page, terms))
-        .catch(error => (isFault(error) ? error : Promise.reject(error)))
+      const answer = await callEdge(edge, requestLogApi.requests, call).catch(error =>
+        isFault(error) ? error : Promise.reject(error),
+      )
       return { address: edge.address, answer }
     })
     const received = await Promise.all(answers)
@@ -110,13 +110,6 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
     await reportMissingEdges(request, past.edges.filter(hasFailed), [name])
     return past
   })
-}
-
-/** Fault edge/failed if the edge has ignored a filter that it does not know. */
-export function filtered<Page extends Pick<RequestLogResponse, 'requests'>>(page: Page, query: RequestQuery) {
-  const [country, ms] = [query.country?.toUpperCase(), query.slowerThanMs ?? -1]
-  if (page.requests.every(line => line.ms > ms && (!country || line.country === country))) return page
-  throw new Fault('edge/failed', 'it needs an upgrade to search by country or duration')
 }
 
 /** Returns undefined unless the whole history of the site is short and known. */

@@ -69,7 +69,7 @@ export async function describePublicFiles(
   if (chain.addresses.builtIn !== undefined) return []
   using reader = readBlocksFrom(edges, chain)
   const get = withPrivateRules({ chain, edges, name: label }, (blocks ?? reader).get, [root])
-  const ofSite = await readProtectedPaths(edges, label, chain)
+  const ofSite = await readProtectedPaths(edges, label)
   const files = await readProtection(get, root)
     .then(own => findPublicFiles(get, root, [...ofSite, ...protectedPathsOfRules(own.rules)]))
     // Without its blocks or its key, a version shows nothing.

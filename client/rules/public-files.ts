@@ -2,57 +2,42 @@
 // network has such files.
 
 import type { CID } from 'multiformats/cid'
-import { UnknownRouteFault } from '../../base/api/response.ts'
-import { asFault, Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { asFault, Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { retry } from '../../base/io/poll.ts'
 import { formatCid, isRawCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
-import { decodeRule } from '../../edge/rules/encoded-rule.ts'
 import { applicationFile } from '../../edge/sites/applications.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parsePattern } from '../../edge/sites/path-pattern.ts'
-import {
-  type ProtectedPaths,
-  protectedFilesOf,
-  protectedPathsOfRules,
-} from '../../edge/sites/protected-paths.ts'
-import { logsRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { isInForce, ruleApi } from '../../services/rules/api.ts'
-import { readRights } from '../access/rights.ts'
-import { signedGrant } from '../access/signed-grant.ts'
+import { type ProtectedPaths, protectedFilesOf } from '../../edge/sites/protected-paths.ts'
+import { ruleApi } from '../../services/rules/api.ts'
 import { liveEdges } from '../edges/status.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
-import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
-import { whenRegistered } from '../publish/await-registration.ts'
 import { encryptedPath } from '../publish/internal-paths.ts'
 import { staysPublic } from '../publish/seal-private-files.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
 
 const shownMax = 3
 const entriesMax = 1_000_000
-const grantMs = 60_000
 const timeoutMs = 5000
 /** Time for an edge that has just started to fetch the rules. */
 const awaitRules = { withinMs: 15_000, pauseMs: 500 }
 
 const isPattern = (path: string): boolean => typeof parsePattern(path) !== 'string'
 
-/** Joins the answers of all edges, so that none can make a file public. Faults: net/*, edge/failed, chain/*. */
+/** Joins the answers of all edges, so that none can make a file public. Faults: net/*, edge/failed. */
 export async function readProtectedPaths(
   edges: readonly NetworkEdge[],
   name: string,
-  chain: OpenChain | (() => Promise<OpenChain>),
 ): Promise<ProtectedPaths[]> {
   const live = await liveEdges({ edges })
   const call = { params: { name }, timeoutMs }
   const ask = async () => {
     const asked = live.map(edge => callEdge(edge, ruleApi.protectedPaths, call).catch(asFault))
     const outcomes = await Promise.all(asked)
-    if (outcomes.every(one => one instanceof UnknownRouteFault)) return undefined
     const answers = outcomes.flatMap(one => (isFault(one) ? [] : one))
     if (answers.length > 0) return answers
     throw new Fault('net/unreachable', `no edge has said which files of ${name} are protected`, {
@@ -60,36 +45,10 @@ export async function readProtectedPaths(
     })
   }
   const answers = await retry(awaitRules, ask, isFault)
-  if (answers === undefined) {
-    await using stack = new AsyncDisposableStack()
-    return await readFromRules(live, name, typeof chain === 'function' ? stack.use(await chain()) : chain)
-  }
   const all = answers
     .flatMap(({ rules }) => rules)
     .filter(({ paths, except = [] }) => [...paths, ...except].every(isPattern))
   return [...new Map(all.map(one => [JSON.stringify(one), one])).values()]
-}
-
-/** An edge without the public route shows the rules only to a wallet that may read them. */
-async function readFromRules(edges: readonly NetworkEdge[], name: string, chain: OpenChain) {
-  if ((await readRights(chain, name)).isFree) return []
-  const channel = await PrivateEdges.open(chain)
-  const terms = { name, root: logsRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
-  const call = {
-    params: { name },
-    authorization: await signedGrant(await chain.usedWallet(), terms),
-    timeoutMs,
-  }
-  const ask = (edge: NetworkEdge) =>
-    whenRegistered(() => callEdge(channel.encrypted(edge), ruleApi.list, call))
-  const answers = await Promise.all(edges.map(edge => ask(edge).catch(withoutFault)))
-  if (!answers.some(Boolean))
-    throw new Fault('edge/failed', `no edge has said which files of ${name} are protected`, {
-      meaning: 'Files below a password could become public.',
-      hint: `Use a wallet that may run \`inxt rule list ${name}\`, or wait until an edge is upgraded.`,
-    })
-  const changes = answers.flatMap(answer => answer?.changes ?? []).filter(one => isInForce(one, Date.now()))
-  return protectedPathsOfRules(changes.map(({ rule }) => decodeRule(rule!)))
 }
 
 /** Names the first files, or returns undefined if there is none. Throws the Faults of `get`. */

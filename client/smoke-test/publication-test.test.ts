@@ -84,7 +84,7 @@ async function publishing(
     channel: async () => channel,
   }
   const options = { network: { suffix: 'inxt' }, openWallet: wallet && (() => {}) }
-  const name = { label: 'shop', contenthash: '0x01', isClearedFirst: false }
+  const name = { label: 'shop', contenthash: '0x01' }
   const next = { name, root: imported.root, get: localTree(imported).get }
   const asked = once(pinned, 'request')
   const smokeTest = new PublicationTest(session as never, options as never, next)

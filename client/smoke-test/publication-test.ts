@@ -273,7 +273,7 @@ export class PublicationTest implements Disposable {
     await requirePointed(account, name.label, root)
     // The consent to the cost of the publication does not cover a second transaction.
     await ownName(account, name.label, name.contenthash, session.confirm, createSteps())
-    const present = { label: name.label, contenthash: contenthashOf(root), isClearedFirst: false }
+    const present = { label: name.label, contenthash: contenthashOf(root) }
     if (last !== undefined) {
       // An undo is urgent, so one copy is enough.
       const delivery = { ...session, copies: 1 }

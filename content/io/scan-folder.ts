@@ -196,7 +196,7 @@ const readByEdges = [
   '_routes.json',
 ]
 
-/** Release 0.9.0 demands these files in UTF-8, and Windows PowerShell writes UTF-16. */
+/** Edges read some of these files only in UTF-8, and Windows PowerShell writes UTF-16. */
 async function convertedFiles(scan: FolderScan, { generated }: SelectionOptions): Promise<ScannedFile[]> {
   const converted: ScannedFile[] = []
   for (const path of readByEdges.filter(name => !generated?.has(name))) {

@@ -23,7 +23,7 @@ export function serveApiOverChannel(
   const server = new StreamServer(err => log.error({ err }, 'a request of a command failed because of a bug'))
   const limiters = { inxt: new RateLimiter(requests), ipfs: new RateLimiter(blockRequests) }
   channel.listen('api', {
-    // Release 0.9.0 demands this: its commands come this way if several keys claim the address of the edge.
+    // As at the port of the API, each route checks its own callers.
     isPublic: true,
     accept(from) {
       return stream =>

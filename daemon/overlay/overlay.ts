@@ -41,8 +41,6 @@ export async function openOverlay(
   const verify = createVerify()
   let members = (): readonly Member[] => []
   const channel = createChannel(context, registry, isPrivate, () => members())
-  // Release 0.9.0 demands this service. It takes an edge without it for one that may be called over plain HTTP.
-  channel.listen('plain-http', { accept: () => stream => void stream.end().resume() })
   const listenHost = overlayListenAddress(settings)
   const host = await openHost({
     identity,

@@ -98,7 +98,7 @@ test('checks are billed but are no traffic, and a flood that poses as checks is 
     await collect()
     return Object.fromEntries(reports.splice(0).map(({ unit, amount }) => [unit, amount]))
   }
-  const billed = { requests: 5, classified: 5, bytes: 35 }
+  const billed = { requests: 5, bytes: 35 }
   assert.deepEqual(await sumsAfter(5, 'GET'), { ...billed, checks: 5, 'check-bytes': 35 })
   assert.deepEqual([[...paths], answers], [[], []])
   assert.deepEqual(await sumsAfter(5, 'POST'), { ...billed, 'cache-hits': 5 })
@@ -119,7 +119,6 @@ test('blocked requests are neither hits nor errors, and do not hide a failing si
   await collect()
   assert.deepEqual(Object.fromEntries(reports.map(({ unit, amount }) => [unit, amount])), {
     requests: 5,
-    classified: 5,
     blocked: 4,
     errors: 1,
   })
@@ -172,7 +171,6 @@ test('counts requests, sent bytes, cache hits and errors of sites, and nothing e
   assert.deepEqual(new Set(visits), new Set(['mysite 127.0.0.1']))
   assert.deepEqual(paths, new Set(Object.keys(pages)))
   assert.deepEqual(others, {
-    classified: requests,
     'cache-hits': requests - 3,
     functions: 1,
     errors: 2,

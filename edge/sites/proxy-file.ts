@@ -61,7 +61,7 @@ function fields<Entries extends v.ObjectEntries>(entries: Entries) {
   )
 }
 
-/** Release 0.9.0 demands these forms, and closes a site whose file has another, such as `1.5h`. */
+/** A further form, such as `1.5h`, needs a higher `siteFormat`, because an edge closes a site that has one. */
 const secondsOf = (text: string): number | undefined =>
   /^\d{1,8} ?(|s|m|min|h|d)$/.test(text) ? parseQuantity(text.trim(), 's') : undefined
 

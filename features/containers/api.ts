@@ -47,8 +47,6 @@ const machine = v.object({
 
 const volumeSnapshot = v.object({
   at: about(v.number(), 'The copy contains everything that was written before this time.'),
-  // Release 0.9.0 demands this field.
-  hashes: about(v.optional(v.object({})), 'Always empty.'),
   owner: about(v.optional(v.string()), 'The account that the data belongs to.'),
 })
 

@@ -37,7 +37,6 @@ import { startMeasuring } from './service/measure-machines.ts'
 import { openServiceOrders, type ServiceOrders } from './service/owner-orders.ts'
 import { openStandbyMachines } from './service/standby-machines.ts'
 
-/** Release 0.9.0 demands this text. */
 const noHosting = 'this machine runs no applications'
 const engineRetryMs = 60_000
 const obstacleCheckMs = 1000

@@ -73,7 +73,6 @@ export const paymentApi = defineRoutes({
     }),
     response: v.object({
       reports: about(v.array(v.unknown()), 'Signed reports.'),
-      next: about(v.optional(v.null()), 'Always null.'),
       withheld: about(v.optional(v.string()), 'Why the reports list no usage.'),
     }),
   },

@@ -10,7 +10,7 @@ export interface Withdrawal {
   readonly hasWrongClock: boolean
   /** The edge cannot take the last blocks of the chain and has wrong names, so DNS does not name it. */
   readonly hasOldChain?: boolean | undefined
-  /** The edge is fetching its zones. Release 0.9.0 demands `hasOldChain` with it, and obeys only that. */
+  /** The edge is fetching its zones. `hasOldChain` is set with it, and takes the edge out of DNS. */
   readonly lacksZones?: boolean | undefined
   /** Whether its endpoints lag. It serves visitors, but cannot check the grant of an upload. */
   readonly hasOldRights?: boolean | undefined

@@ -228,7 +228,6 @@ export class PeerChannel {
       if (this.#preparations.has(name)) await this.verify(from.peer).then(this.#preparations.get(name))
       const service = this.#services.get(name)
       if (service === undefined)
-        // Release 0.9.0 demands this text.
         throw new Fault('net/unreachable', `this edge has no service "${name}"`, {
           details: { isUnknownService: true },
         })

@@ -127,7 +127,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     },
   },
   /**
-   * `service/<site>/<labels>/<type>/<id>` holds a registration (dns-sd-registration.ts). Release 0.9.0 demands
+   * `service/<site>/<labels>/<type>/<id>` holds a registration (dns-sd-registration.ts). Release 0.10.0 demands
    * that `service/<type>/<domain>` with an address is accepted too: it passes such records on, and would be banned.
    */
   service: {

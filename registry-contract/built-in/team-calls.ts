@@ -29,10 +29,8 @@ const invite = selector('invite((address,uint8,uint40,uint32))')
 const remove = selector('remove(address)')
 /** Follows the arguments of `assign` in old blocks. Without it, an assignment counts as a sale. */
 const inheritanceMark = hashOf('INXT inheritance')
-/** Release 0.9.0 demands these two marks after the arguments of an edge's `join`. */
-export const joinMarks = hashOf('INXT edge for restored domains') + hashOf('INXT edge for added domains')
-/** Ends an edge's `join`. */
-export const teamEdgeMark = hashOf('INXT edge of a team')
+/** Ends the `join` of an edge that replaces another one. */
+const teamEdgeMark = hashOf('INXT edge of a team')
 /** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
 export const staleKeyMark = hashOf('INXT replaces an edge')
 const inheritance = new RegExp(`^${selector('assign(bytes32,address)')}.{128}${inheritanceMark}$`)
@@ -44,6 +42,8 @@ export const isClaimChange = (data: string): boolean => data.startsWith(claimCha
 
 export const isJoinOfEdge = (data: string): boolean =>
   data.startsWith(join) && numberAt(argumentsOf(data), 0) === roles.indexOf('edge')
+
+export const staleKeySuffix = (key: string): string => staleKeyMark + key.slice(2) + teamEdgeMark
 
 export function staleKeyIn(data: string): string | undefined {
   const [, key] = new RegExp(`${staleKeyMark}(.{64})${teamEdgeMark}$`).exec(data) ?? []

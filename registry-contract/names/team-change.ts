@@ -49,7 +49,7 @@ export const teamChangeSchema = v.variant('kind', [
     kind: v.literal('founded'),
     administrators: v.pipe(v.array(account), v.maxLength(listMax)),
   }),
-  /** Release 0.9.0 demands this mark. Every team requires keys, with or without it. */
+  /** In old blocks, and from sequencers of 0.10.0. Every team requires keys, with or without it. */
   v.strictObject({ kind: v.literal('keysRequired') }),
   /**
    * The edges answer for these domains without a token. A domain that has a claim keeps its site. With `owner`, the

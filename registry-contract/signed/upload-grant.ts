@@ -147,7 +147,6 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   if (typeof signature !== 'string' || !signaturePattern.test(signature))
     return refuse('has no valid signature')
   if (!Number.isInteger(untilAt)) return refuse('has no expiry')
-  // Release 0.9.0 demands the words "clocks wrong".
   if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?', clockHint)
   if (untilAt! > now + grantLifeMsMax * 2)
     return refuse('expires too far in the future: is one of the two clocks wrong?', clockHint)

@@ -23,7 +23,7 @@ const address = v.pipe(v.string(), v.check(isIpAddress))
 /** RFC 2181 §8 gives a TTL 31 bits. */
 const ttlS = v.pipe(wholeNumber, v.maxValue(2 ** 31 - 1))
 
-/** Release 0.9.0 demands this form of `check`, and refuses a whole change for any other. */
+/** The signed form of `check`. An edge refuses a whole change for any other. */
 export const basicCheckPattern = /^(?:tcp:(\d{1,5})|http:(\d{1,5})(\/[!-~]{0,200})?)$/
 
 const signedEntry = v.object({

@@ -18,7 +18,6 @@ const pause = v.object({
 export type Pause = Infer<typeof pause>
 
 export function pauseFault({ authority, endsAt, reason }: Pause): Fault {
-  // Release 0.9.0 demands this text.
   const what = `${authority} asked for a pause until ${new Date(endsAt).toISOString()}: ${reason}`
   return new Fault('certificate/refused', what)
 }

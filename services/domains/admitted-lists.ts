@@ -48,7 +48,7 @@ export function admittedListsRoute(
       return [{ zone, site, isFile: false, ...stateOf(records, host.peers, false) }]
     })
     const lists = [...logs.flatMap(log => listOfLog(log, host.peers) ?? []), ...ofFiles, ...ofSites]
-    return { lists: lists.map(list => ({ ...list, isOutdated: false })) }
+    return { lists }
   })
 }
 

@@ -427,7 +427,7 @@ test('a secret goes to the edges with the admitted keys, whoever has their forme
   assert.equal(hasSecret(tenant), false)
 
   await network.stop(2)
-  const list = { zone: 'example.com', isFile: false, count: 2, hasAddresses: false, isOutdated: false }
+  const list = { zone: 'example.com', isFile: false, count: 2, hasAddresses: false }
   assert.deepEqual(await lists(), { lists: [{ ...list, gone: [{ edge: '192.0.2.2', why: 'down' }] }] })
 
   // A signed change can also name addresses.
@@ -435,7 +435,7 @@ test('a secret goes to the edges with the admitted keys, whoever has their forme
     draft.extras.edges = ['192.0.2.1', '192.0.2.3']
   })
   await passUntil('the edge at the listed address has the secret', () => hasSecret(tenant))
-  assert.deepEqual(await lists(), { lists: [{ ...list, gone: [], hasAddresses: true, isOutdated: false }] })
+  assert.deepEqual(await lists(), { lists: [{ ...list, gone: [], hasAddresses: true }] })
 })
 
 test('the key of a signed zone is parsed once, however often the zones are updated', async t => {

@@ -27,7 +27,7 @@ export interface Target {
   readonly isReplicated?: boolean
   /** Whether this edge checks the target for its own use, even if it is no observer. */
   readonly isAlwaysChecked?: boolean
-  /** Replaces `key` in the choice of observers, which must be the same at all edges. Release 0.9.0 demands it. */
+  /** Replaces `key` in the choice of observers, which must be the same at all edges. */
   readonly observerKey?: string | undefined
   readonly pace: Pace
   /** Never rejects. Returns undefined if there is no result yet. */

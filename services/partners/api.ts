@@ -110,7 +110,6 @@ export const offer = v.object({
       current: about(v.optional(v.object({ root: cid, note })), 'Without it, the partner keeps what it has.'),
       isServed: about(v.boolean(), 'Whether the site is served without rules.'),
       rules: about(v.optional(rules), 'The site is served with these.'),
-      isApproved: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always false.'),
     }),
     2 * partnerLimits.sitesMax,
   ),
@@ -132,7 +131,6 @@ export const zoneCopy = v.object({
 
 const holdings = v.object({
   isEnded: v.boolean(),
-  appliesRules: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always true.'),
   edges: about(partnerEdges, 'The edges of the partner.'),
   quota: amounts,
   used: amounts,
@@ -393,7 +391,6 @@ export const partnerApi = defineRoutes({
     response: v.object({
       backups: listUpTo(backupLabel, partnerLimits.backupsMax),
       state: about(v.optional(backupLabel), 'Its number is that of the newest backup before it.'),
-      keepsState: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always true.'),
       sendsState,
     }),
   },

@@ -28,7 +28,6 @@ export const proxyApi = defineRoutes({
         v.array(v.string()),
         'These live edges did not answer. They catch up before they serve.',
       ),
-      unsupported: about(v.optional(v.array(v.string())), 'Release 0.9.0 demands it. Always empty.'),
     }),
   },
 })

@@ -50,7 +50,6 @@ test('every edge removes exactly what is named, once', async () => {
   assert.deepEqual(result, {
     confirmed: ['192.0.2.1', '192.0.2.2', '192.0.2.3'],
     unconfirmed: [],
-    unsupported: [],
   })
   await awaited(edges[1].purges.start('shop', { urls: ['/b'] }))
   for (const { applied, purges } of edges) {

@@ -143,7 +143,6 @@ export class Purges {
     return {
       confirmed: having('confirmed'),
       unconfirmed: having('unconfirmed'),
-      unsupported: [],
     }
   }
 

@@ -17,8 +17,7 @@ import type { Ask, OpenExchange } from './edge-exchange.ts'
 import { nearestToOrigin } from './nearest-to-origin.ts'
 
 const question = v.object({
-  /** Release 0.9.0 demands an answer to `relay`, which means `measure`. */
-  kind: v.picklist(['choose', 'measure', 'relay']),
+  kind: v.picklist(['choose', 'measure']),
   site: v.pipe(v.string(), v.maxLength(63)),
   origin: v.pipe(v.string(), v.maxLength(300), v.url()),
   /** Whether an earlier measurement or choice is in doubt. */

@@ -445,6 +445,5 @@ function refused(why: string, details?: FaultDetails): Fault {
 }
 
 function changedLater({ key, at }: SiteSecret): Fault {
-  // Release 0.9.0 demands this text.
   return refused(`${key} was changed later, at ${new Date(at).toISOString()}`, { changedAt: at })
 }

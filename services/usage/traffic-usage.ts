@@ -55,8 +55,6 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
     const amounts = {
       // Bills use `requests` and `bytes`, so posing as a check saves nothing.
       requests: requests + sums.checks,
-      // Release 0.9.0 demands this count, or its statistics warn of missing visitors.
-      classified: requests + sums.checks,
       bytes: bytes + sums.checkBytes,
       checks: sums.checks,
       'check-bytes': sums.checkBytes,

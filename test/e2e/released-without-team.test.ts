@@ -18,7 +18,7 @@ describe('a private network without a team', () => {
 
   before(async () => {
     network = await openReleasedNetwork('0.3.0', { engine: 'off', archive: 'without-team.tar.gz' }, stack)
-    await network.edge.printed(/keysRequired.*the private network was converted/)
+    await network.edge.printed(/the private network was converted/)
   })
   after(() => stack.disposeAsync())
 
@@ -49,7 +49,6 @@ describe('a private network without a team', () => {
     const { changes } = (await network.run('ada', 'network history')) as History
     const [role, conversion] = changes.filter(({ by, block }) => by === 'server' && block! > 0)
     assert.equal(conversion!.what, 'converted the network to a team')
-    // Between them are the mark for keys, which the history leaves out, and no other block.
-    assert.equal(role!.block, conversion!.block! + 2)
+    assert.equal(role!.block, conversion!.block! + 1)
   })
 })

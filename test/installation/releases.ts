@@ -13,7 +13,7 @@ export const next = later(1)
 export const withoutHttps = later(2)
 /** Files of the present and the next release, which prepare.ts builds. */
 export const releasesFolder = join(testCache, 'installation', 'releases')
-export const earlier = { version: '0.9.0', commit: previousRelease }
+export const earlier = { version: '0.10.0', commit: previousRelease }
 export const earlierFolder = join(testCache, 'installation', `earlier-${earlier.version}`)
 /** The last release whose data is converted. */
 export const oldFormat = { version: '0.4.0', commit: '12232fd3' }

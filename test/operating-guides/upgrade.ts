@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { temporaryFolder } from '../harness/place.ts'
-import { earlier, earlierFolder, releasesFolder, version } from '../installation/releases.ts'
+import { earlier, earlierFolder, next, releasesFolder } from '../installation/releases.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { stepsIn } from '../manual/examples.ts'
 import { bootMachine } from '../platforms/container.ts'
@@ -20,7 +20,7 @@ execFileSync('ip', ['address', 'add', `${address}/32`, 'dev', 'lo'])
 const folder = await temporaryFolder('guides', stack)
 const shared = join(folder, 'shared')
 const installed = `inxt-${earlier.version}-linux-x64`
-const archive = `inxt-${version}-linux-x64.tar.gz`
+const archive = `inxt-${next}-linux-x64.tar.gz`
 await cp(earlierFolder, shared, { recursive: true })
 await cp(join(releasesFolder, archive), join(shared, archive))
 
@@ -35,7 +35,7 @@ await machine.run('mkdir mysite; echo Hello >mysite/index.html; inxt publish ./m
 const server = { address, run: (line: string) => machine.attempt(line, { timeoutMs: 900_000 }) }
 const visit = `curl -sk --connect-to ::${address}: https://mysite.cdn.example.org/`
 for (const step of await stepsIn('upgrade.md', 'Upgrade a server'))
-  await follow(server, step, { before: 'sudo() { "$@"; };' })
+  await follow(server, step, { before: 'sudo() { "$@"; };', replaced: { '0.10.1': next } })
 assert.equal(await machine.run(visit), 'Hello\n')
 for (const line of await commandsIn('installation.md', 'Go back'))
   if (!line.includes('runtime')) await machine.run(line.replace(/^sudo /, ''))

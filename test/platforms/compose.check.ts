@@ -78,8 +78,7 @@ describe('an edge under Docker Compose', () => {
   test('refuses a release that serves no HTTPS, and says how to go back with all data', async () => {
     const { code, stdout: log } = await startRelease(withoutHttps)
     assert.notEqual(code, 0)
-    assert.match(log, /failed its smoke test.*was converted.*edge restore --before-upgrade.*earlier tag/s)
-    await first.run('docker compose stop; docker compose run --rm -T edge edge restore --before-upgrade')
+    assert.match(log, /failed its smoke test.*not converted.*earlier tag/s)
     outputOf(await startRelease(earlier.version))
     assert.equal(await runningVersion(first), earlier.version)
     await keepsNotes(first)

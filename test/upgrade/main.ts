@@ -13,6 +13,9 @@ import { goBackAndReturn } from './going-back.ts'
 import { upgradeOpenNetwork } from './open-network.ts'
 import { upgradePrivateNetwork } from './private-network.ts'
 
+/** Release 0.9.0. */
+const lastOfFormat2 = 'a8192052d'
+
 enterPrivateNetwork()
 assert.ok(isNetworkPrivate(), 'The suite needs root, for a network namespace.')
 useBuild()
@@ -22,8 +25,8 @@ const { values } = parseArgs({
 const parts = [
   { name: 'open network', from: values.from, run: upgradeOpenNetwork },
   { name: 'private network', from: values.from, run: upgradePrivateNetwork },
-  { name: 'changed tag and format', from: values.from, run: changeTagWithConversion },
   { name: 'going back', from: previousRelease, run: goBackAndReturn },
+  { name: 'changed tag and format', from: lastOfFormat2, run: changeTagWithConversion },
   { name: 'changed tag and format', from: oldFormat.commit, run: changeTagWithConversion },
 ].filter(({ name }) => new RegExp(values.only).test(name))
 const changesTag = new RegExp(values.only).test('changed tag')

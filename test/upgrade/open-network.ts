@@ -31,7 +31,7 @@ export async function upgradeOpenNetwork(earlier: string, stack: AsyncDisposable
   await sendCommand(earlierUrls[0]!, 'SET', 'earlier', 'kept')
   const visitors = stack.use(new Visitors(edges, visit))
   await publisher.changeSite(earlier, 'before')
-  await requireProtectedFilesKept(publisher, place.folder, earlier)
+  await requireProtectedFilesKept(publisher, place.folder, earlier, edges[0]!)
 
   for (const [i, edge] of edges.entries()) {
     beginStage(`edge ${edge.number} is upgraded`)
@@ -51,22 +51,25 @@ export async function upgradeOpenNetwork(earlier: string, stack: AsyncDisposable
   await visitors.requireNoFailure()
 }
 
-/** Before any edge is upgraded, a static site is published unless a stored rule protects one of its files. */
+/** Before any edge is upgraded, the present command encrypts the files that a stored rule protects. */
 async function requireProtectedFilesKept(
   publisher: Publisher,
   folder: string,
   earlier: string,
+  edge: NetworkEdge,
 ): Promise<void> {
-  const publish = async (text: string): Promise<void> => {
+  const publish = async (text: string): Promise<{ cid: string }> => {
     await writeWhole(join(folder, 'static', 'index.html'), text)
-    await publisher.command(present, 'publish static static --yes')
+    return publisher.command(present, 'publish static static --yes')
   }
   await publish('a new name')
   await publish('a site without rules')
   await publisher.command(earlier, 'rule add static block --path /staff/* --yes')
   await publish('no file below the rule')
   await writeWhole(join(folder, 'static', 'staff', 'list.txt'), 'private')
-  await assert.rejects(publish('a file below the rule'), /cannot read the encrypted rule files/)
+  const { cid } = await publish('a file below the rule')
+  const byCid = (path: string) => fetchSite(edge, edge.address, `/ipfs/${cid}/${path}`)
+  assert.deepEqual([(await byCid('index.html')).status, (await byCid('staff/list.txt')).status], [200, 404])
 }
 
 async function addressesAt({ address, dnsPort }: NetworkEdge): Promise<string[]> {

@@ -109,7 +109,6 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
 function initialChanges(invitation: string): TeamChange[] {
   return [
     { kind: 'founded', administrators: [] },
-    { kind: 'keysRequired' },
     { kind: 'invited', key: invitation, role: 'administrator', sites: 'all' },
   ]
 }

@@ -9,7 +9,7 @@ import { createPinnedServer } from '../../../base/io/pinned/testing-server.ts'
 import { profileName } from '../../../client/network/network-profile.ts'
 import { why } from './why.ts'
 
-const file = new URL('../../../test/releases/0.9.0/responses.json', import.meta.url)
+const file = new URL('../../../test/releases/0.10.0/responses.json', import.meta.url)
 const status = JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status']
 
 // Edges on loopback have no location, so a real one would report no area.

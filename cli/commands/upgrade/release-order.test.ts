@@ -11,22 +11,22 @@ import { writeNote } from './upgrade-note.ts'
 
 test('a release before the previous one returns only to data that no newer one has served from', async () => {
   using data = mkdtempDisposableSync(join(tmpdir(), 'inxt-release-order-'))
-  const old = '0.8.0 (commit 8501f60)'
+  const old = '0.9.0 (commit a819205)'
   await requireWayBack(old, data.path)
-  await writeNote(data.path, { release: 'with the data format 2', starting: '0.9.0' })
+  await writeNote(data.path, { release: 'with the data format 2', starting: '0.10.0' })
   await requireWayBack(old, data.path)
-  await writeNote(data.path, { release: '0.9.0' })
+  await writeNote(data.path, { release: '0.10.0' })
   for (const folder of [data.path, undefined]) {
     await assert.rejects(requireWayBack(old, folder), {
       code: 'edge/not-upgraded',
-      hint: /0\.9\.0, or restore a backup/,
+      hint: /0\.10\.0, or restore a backup/,
     })
-    await requireWayBack('0.9.0 (commit a819205)', folder)
+    await requireWayBack('0.10.0 (commit 9a3ca67)', folder)
   }
 })
 
-test('an upgrade stops beside another edge of release 0.8.0, but not for its own or a stopped one', async t => {
-  let version = '0.8.0'
+test('an upgrade stops beside another edge of release 0.9.0, but not for its own or a stopped one', async t => {
+  let version = '0.9.0'
   const server = createPinnedServer((request, response) => {
     const body = request.url === '/inxt/edges' ? { edges: [edge] } : { version }
     response.writeHead(version === 'stopped' && 'version' in body ? 503 : 200).end(JSON.stringify(body))
@@ -50,8 +50,8 @@ test('an upgrade stops beside another edge of release 0.8.0, but not for its own
   }
   await assert.rejects(requireCurrentPeers(own, '127.0.0.2'), {
     code: 'edge/not-upgraded',
-    hint: /0\.9\.0 first/,
+    hint: /0\.10\.0 first/,
   })
   await requireCurrentPeers(own, own.address)
-  for (version of ['0.9.0', '0.10.0', 'stopped']) await requireCurrentPeers(own, '127.0.0.2')
+  for (version of ['0.10.0', '0.11.0', 'stopped']) await requireCurrentPeers(own, '127.0.0.2')
 })

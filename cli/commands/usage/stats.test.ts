@@ -181,7 +181,7 @@ test('the ranking costs one request at each edge, however many sites there are',
       },
     },
   }
-  // An edge of release 0.9.0 lacks the route.
+  // The third edge lacks the route.
   const edges = await Promise.all([counting, counting, honest].map(routes => openEdge(t, routes)))
   const request = { wallet: signing(owner), holder, edges, days: 3, now }
   let writes = 0

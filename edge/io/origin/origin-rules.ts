@@ -38,7 +38,6 @@ export function createOriginRules(
         if (host === suffix || host.slice(host.indexOf('.') + 1) === suffix)
           return 'it belongs to this network'
         const number = Number(port) || (protocol === 'https:' ? 443 : 80)
-        // Release 0.9.0 demands the text before the colon.
         return !hasPort(ports, number) && 'its port is not allowed: see origin.ports'
       }),
     }

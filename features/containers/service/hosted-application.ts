@@ -7,7 +7,6 @@ import type { VolumeReplica } from './volume-replica.ts'
 
 export const unpaid = 'its owner has no funds'
 export const noRoom = 'the machine has no room for it'
-/** Release 0.9.0 demands this text. */
 const noMajority = 'too few of the machines that keep its volumes answer'
 const noCopy = `${noMajority}, and this one has no copy; to begin without them, deploy with --drop-silent-machines`
 /** Delay after a failed start. */

@@ -96,7 +96,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
     group: serviceOf(instance),
     hasUncheckedSpare,
     given: isTied && !carrier ? notChecked('its edge is offline') : verdictOfMachine(instance, access),
-    // Release 0.9.0 demands this key, because all edges must choose the same observers.
+    // The edges of all releases must choose the same observers.
     observerKey: basicServiceCheckPattern.test(instance.check) ? id : undefined,
     ...checkOfServer(server, readCheck(instance.check) ?? { protocol: 'tcp' }, access),
   }

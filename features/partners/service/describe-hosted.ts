@@ -21,7 +21,6 @@ export function holdingsOf({ host, mirrors, traffic }: HostedSources, hosted: Ho
   const copies = isEnded ? undefined : mirrors.get(hosted.id)?.copies
   return {
     isEnded,
-    appliesRules: true,
     edges: partnerEdgesOf(host.peers.registered()),
     quota: hosted.quota,
     used: { diskBytes: copies?.bytes ?? 0, trafficBytes: traffic.bytesOf(hosted.id) },

@@ -97,7 +97,7 @@ test('the blocks of a refused site are deleted before the next site arrives', as
   const sites: Offer['sites'][number][] = []
   for (const name of ['a', 'b', 'c']) {
     const root = await owner.upload({ '_functions.json': name })
-    sites.push({ name, current: { root, note: '' }, isServed: true, isApproved: false })
+    sites.push({ name, current: { root, note: '' }, isServed: true })
   }
   const counts: number[] = []
   const { put } = host.store
@@ -148,7 +148,6 @@ test('replaced versions together take no more than the quota', async () => {
           name,
           current: { root, note: '' },
           isServed: true,
-          isApproved: true,
         })),
       )
       await world.pass(3)

@@ -52,7 +52,7 @@ function offeredSites(terms: Terms, newer: readonly string[], keepsZone: boolean
   return [...names].flatMap((name): OfferedSite[] => {
     const planned = plan.sites.find(site => site.name === name)
     const { root, obstacle, rules } = planned ?? planner.siteOf(id, name)
-    const kept = { name, isServed: false, isApproved: false }
+    const kept = { name, isServed: false }
     const served = rules.length === 0 ? { ...kept, isServed: true } : { ...kept, rules }
     if (newer.includes(name)) {
       // A site that the backup lacks has no version, which is no reason to take it offline.

@@ -103,9 +103,7 @@ async function otherOwner(world: World, host: Team) {
   const digest = '0'.repeat(32)
   const soa = Buffer.alloc(22).toString('base64')
   const offer = (name: string, root?: string) => {
-    const sites = root
-      ? [{ name: 'shop', current: { root, note: '' }, isServed: true, isApproved: true }]
-      : []
+    const sites = root ? [{ name: 'shop', current: { root, note: '' }, isServed: true }] : []
     return callPartner(team.wire, edge, partnerApi.sync, {
       key,
       body: { offer: { edges: own, zones: [{ name, digest }], sites } },

@@ -32,14 +32,12 @@ export function reportRoutes({ contracts, prices, now, entry, sign }: ReportPart
       start,
       prices: pricesToJson(prices),
     }
-    // Release 0.9.0 demands these lists, and `next`.
-    const lists = { near: [], verified: [], uses: [] }
-    return [{ ...report, ...lists, signature: `0x${toHex(sign(reportBytes(report)))}` }]
+    return [{ ...report, signature: `0x${toHex(sign(reportBytes(report)))}` }]
   }
   return serve(paymentApi.reports, async ({ query: { from, until } }) => {
     const periodS = await contracts.periodS()
     const start = periodStart(now(), periodS) - periodS
     const reports = start >= from && start < until ? signedReports(start) : []
-    return { reports, next: null, withheld: privateUse }
+    return { reports, withheld: privateUse }
   })
 }

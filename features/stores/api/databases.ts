@@ -20,7 +20,7 @@ export const databaseApi = defineRoutes({
     body: v.object({ isPreview }),
     response: v.object({
       databases: v.array(v.object({ name: v.string(), bytes: wholeNumber })),
-      bound: about(v.optional(v.array(v.string())), 'The databases that the live version binds.'),
+      bound: about(v.array(v.string()), 'The databases that the live version binds.'),
     }),
   },
   run: {

@@ -90,9 +90,7 @@ export const objectsApi = defineRoutes({
     }),
     body: 'application/octet-stream',
     bytesMax: headBytesMax + putBytesMax,
-    response: v.object({
-      hasMetadata: about(v.optional(v.boolean()), 'Always true.'),
-    }),
+    response: v.object({}),
   },
   delete: {
     ...forOwners,

@@ -260,7 +260,6 @@ export class Exchange {
       return { what: `${own} is comparing its chain with the sequencer`, hint: 'Try again in a few seconds.' }
     return {
       awaitsWitness: true,
-      // Release 0.9.0 demands this text.
       what: `${own} has restarted, and confirms no change until it has heard from ${addressList(awaited, ' or ')}`,
       hint:
         `Start that edge. If it is permanently lost, run \`inxt network remove ${awaited[0]!.address}\` ` +

@@ -15,7 +15,7 @@ import type { Receipt, Wallet } from '../../io/wallet/wallet.ts'
 import { addressOfKey } from '../../signed/account-address.ts'
 import { signHash } from '../../signed/signed-text.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import { joinMarks, staleKeyMark, teamEdgeMark } from '../team-calls.ts'
+import { staleKeySuffix } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -113,9 +113,11 @@ export class Members {
     const signature = signHash(invitationKey(invitation), keccak_256(fromHex(encoded)!))
     const hint = 'Ask for a new one: `inxt network invite` creates it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, signature)
-    const replaced = staleKey === undefined ? '' : staleKeyMark + staleKey.slice(2)
-    const marks = joinMarks + replaced + teamEdgeMark
-    return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
+    return send(
+      wallet,
+      { to: to!, data: staleKey === undefined ? data : data + staleKeySuffix(staleKey) },
+      hint,
+    )
   }
 
   remove(wallet: Wallet, account: string): Promise<Receipt> {

@@ -104,7 +104,6 @@ export class PublicDns {
         ? undefined
         : await refusalByCaa(host, caaRecords, hasAlias || isExpected, names)
     // The records and the method change with the name servers, so such a refusal is a wait for DNS too.
-    // Release 0.9.0 demands this text.
     const waiting = isElsewhere && (!hasAlias || refusal) && `DNS does not lead to the edges for ${host} yet`
     const obstacle = [waiting, refusal].filter(Boolean).join(', and ')
     if (obstacle === '') return undefined

@@ -358,8 +358,6 @@ export class BuiltIn implements Rpc {
     read: () => Promise<RpcAnswer>,
   ): Promise<RpcAnswer> {
     const { addresses, ledger, copy, replica } = this.#parts
-    // Release 0.9.0 demands this refusal. It takes a signed answer for consent to calls over plain HTTP.
-    if (params[0] === 'plain-http') throw new Fault('net/unreachable', 'this edge is called over TLS')
     if (method === 'inxt_addresses') return { result: addresses }
     const outdated = replica.outdated()
     // Commands try the next edge after this Fault.

@@ -24,7 +24,6 @@ const admittedList = v.object({
     'The admitted edges that get no visitors. `left` includes a lapsed entry.',
   ),
   hasAddresses: about(v.boolean(), 'Whether the list admits whoever has a certain address.'),
-  isOutdated: about(v.optional(v.boolean()), 'Release 0.9.0 demands it. Always false.'),
 })
 
 export type AdmittedList = Infer<typeof admittedList>

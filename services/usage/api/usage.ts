@@ -31,7 +31,6 @@ export const usageUnits = {
     'server-errors': 'responses with status 500 to 599',
     'page-views': 'HTML pages sent to browsers',
     'bot-views': 'HTML pages sent to other programs',
-    classified: 'requests examined for blocks and page views',
     'requests-<country>': 'requests from a country, by its two-letter code; for several visitors a day only',
   },
   storage: { 'byte-hours': 'bytes stored, times hours' },

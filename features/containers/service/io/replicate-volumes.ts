@@ -124,11 +124,11 @@ export class Volumes implements Copies, EngineVolumes {
 
   snapshotOf(tenure: string): VolumeSnapshot | undefined {
     const replica = this.#opened.get(tenure)?.replica
-    if (replica !== undefined) return replica.head && { at: replica.head.index, hashes: {} }
+    if (replica !== undefined) return replica.head && { at: replica.head.index }
     const isStored =
       this.#stored.has(tenure) ||
       [copiesFile, earlierStateFile].some(name => existsSync(join(this.#folder, tenure, name)))
-    return isStored ? { at: 0, hashes: {} } : undefined
+    return isStored ? { at: 0 } : undefined
   }
 
   async export(

@@ -137,9 +137,7 @@ export class Pod {
     const infra = await this.#podman.run(['pod', 'inspect', '--format', '{{.InfraContainerID}}', this.name])
     const holder = await this.#processOf(infra)
     if (!sharesLoopback) await createBridge(holder.pid)
-    // Release 0.9.0 demands `hasPrivateSubnet` of a pod that it takes over after a rollback.
-    const record = { holder, sharesLoopback, writtenBytesMax, hasDisk, hasPrivateSubnet: true }
-    await this.#writeJson('pod.json', record)
+    await this.#writeJson('pod.json', { holder, sharesLoopback, writtenBytesMax, hasDisk })
   }
 
   async remove(): Promise<void> {

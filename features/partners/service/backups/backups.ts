@@ -142,7 +142,6 @@ export class Backups {
       ...serve(partnerApi.backups, owners, async ({ caller }) => ({
         backups: await inTurn(caller, stored => stored.list()),
         state: await inTurn(caller, stored => stored.state()),
-        keepsState: true,
         sendsState: offerOf(caller.id)?.sendsState,
       })),
       ...serve(partnerApi.readBackup, owners, async ({ caller, body: { label, offset } }) => ({

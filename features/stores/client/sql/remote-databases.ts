@@ -25,7 +25,7 @@ export function remoteDatabases(
       const call = { params, body: { isPreview }, authorization: await authorize(), timeoutMs: listMs }
       return callEdge(edge, databaseApi.list, call)
     }
-    const { databases, bound = [] } = await read()
+    const { databases, bound } = await read()
     // The live version may bind a database that no write has created yet.
     const unwritten = new Set(bound).difference(new Set(databases.map(({ name }) => name)))
     return {

@@ -66,8 +66,7 @@ export function objectRoutes(
           { size, chunks: whileValid() },
           { httpFields, customFields },
         )
-        // Release 0.9.0 demands this mark, or it reports that the metadata is lost.
-        return { hasMetadata: true }
+        return {}
       }),
     ),
     ...serve(objectsApi.delete, publishers, async ({ params, body, caller }) => {
