@@ -9,7 +9,9 @@ import { withKeptDefaults } from '../config/io/kept-defaults.ts'
 import { readSettings } from '../config/io/read-settings.ts'
 import { privateDefaults } from '../config/private-defaults.ts'
 import { gib } from '../config/setting-definition.ts'
+import { openDamagedFiles } from '../services/backups/io/watch-damage.ts'
 import { convertFolder } from './convert-folder.ts'
+import { keepDefaults } from './keep-defaults.ts'
 
 const diskBytes = 10 * gib
 const folders = [
@@ -55,4 +57,15 @@ test('databases keep the higher limit of stores that an edge of 0.9.0 gave them'
   const given = await readSettings({ set: ['functions.storeBytesMax=1GiB'] })
   await convertFolder({ folder, settings: given.settings, log: silentLog })
   assert.equal((await withKeptDefaults(given, folder))['functions.databaseBytesMax'], gib)
+})
+
+test('a folder of 0.10.0 or later gets no former defaults when the data format rises', async () => {
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'inxt-defaults-'))
+  const given = await readSettings({ set: [] })
+  const edge = { folder: temporary.path, settings: given.settings, log: silentLog }
+  for (const format of [3, 4]) {
+    await keepDefaults({ ...edge, format, damage: await openDamagedFiles(edge) })
+    assert.deepEqual(await withKeptDefaults(given, edge.folder), given.settings)
+    assert.ok(!fs.existsSync(join(edge.folder, 'kept-defaults.json')))
+  }
 })

@@ -13,6 +13,8 @@ import { keptDefaultsFile } from '../config/io/kept-defaults.ts'
 import { privateDefaults } from '../config/private-defaults.ts'
 import type { Migration, OldFolder } from './migration.ts'
 
+/** That of release 0.9.0. A later folder has today's defaults unless it has the file, which its operator may delete. */
+const lastFormat = 2
 /** Releases 0.6.0 to 0.9.0 wrote it. */
 const noteFile = 'earlier-release.json'
 const noteSchema = v.object({
@@ -25,6 +27,7 @@ type Origin = v.InferOutput<typeof noteSchema>
 
 export const keepDefaults: Migration = async old => {
   const { folder, format, damage } = old
+  if (format !== undefined && format > lastFormat) return
   const file = join(folder, keptDefaultsFile)
   const note = await checkMirrored(join(folder, noteFile), json =>
     v.is(noteSchema, json) ? json : undefined,
