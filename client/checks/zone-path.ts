@@ -11,11 +11,11 @@ import {
 } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
-import { rcodes, rcodeText, types } from '../../resolver/wire/codes.ts'
-import { flagBits } from '../../resolver/wire/header.ts'
+import { rcodeText, types } from '../../resolver/wire/codes.ts'
 import { type Message, rcodeOf } from '../../resolver/wire/message.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
+import { probeZone, queryAt } from '../delegation/probe-zone.ts'
 import { parentFromEdge } from '../io/edge-dns.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { type CheckResult, notChecked, ok, warning } from './check-result.ts'
@@ -234,20 +234,17 @@ export class ZonePath implements Disposable {
     isSigned: boolean,
   ): Promise<ServerAnswers | ServerFault | undefined> {
     const { address, port } = at
-    const query = (name: string, type: number, overTcp = false): Promise<Message> =>
-      queryDns({ server: address, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned, overTcp })
-    if (!this.#overTcp.has(address))
-      this.#overTcp.set(address, query(zone, types.SOA, true).catch(withoutFault))
+    const query = queryAt(at, isSigned, answerMs)
+    const overTcp = { server: address, port, name: zone, type: types.SOA, timeoutMs: answerMs, overTcp: true }
+    if (!this.#overTcp.has(address)) this.#overTcp.set(address, queryDns(overTcp).catch(withoutFault))
     try {
-      const [soa, keys, cds, caa, ipv6, ...found] = await Promise.all([
-        query(zone, types.SOA),
-        isSigned ? query(zone, types.DNSKEY) : undefined,
+      const [{ state, soa, keys, caa }, cds, ipv6, ...found] = await Promise.all([
+        probeZone(query, zone, isSigned),
         isSigned ? query(zone, types.CDS).catch(withoutFault) : undefined,
-        query(zone, types.CAA).catch(withoutFault),
         Promise.all(hosts.map(host => query(host, types.AAAA).then(addressesIn, withoutFault))),
         ...hosts.map(host => query(host, types.A).catch(withoutFault)),
       ])
-      if (rcodeOf(soa) !== rcodes.NOERROR || (soa.flags & flagBits.AA) === 0)
+      if (state === 'lame')
         return { address, isSilent: false, why: `does not serve ${zone} (${rcodeText(rcodeOf(soa))})` }
       const server = { server: address, soa: `${textsIn(soa, types.SOA)}` }
       const answers = found.map(

@@ -6,12 +6,10 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { addressText } from '../../base/ip-address.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { oldestDistinct } from '../../registry-contract/payments/choose-edges.ts'
-import { queryDns } from '../../resolver/io/dns-client.ts'
-import { rcodes, types } from '../../resolver/wire/codes.ts'
-import { flagBits } from '../../resolver/wire/header.ts'
-import { type Message, rcodeOf } from '../../resolver/wire/message.ts'
+import { types } from '../../resolver/wire/codes.ts'
 import { hostOf, serversMax } from '../checks/delegation.ts'
 import { byAge, type Candidate, serversWanted } from './choose-name-servers.ts'
+import { hasAuthority, probeZone, queryAt } from './probe-zone.ts'
 
 export interface ProbedZone {
   readonly suffix: string
@@ -24,41 +22,37 @@ const timeoutMs = 3000
 const batchSize = 200
 const peerCount = 3
 
-async function ask(
-  server: string,
-  name: string,
-  type: number,
-  dnssecOk = false,
-): Promise<Message | undefined> {
-  const answer = await queryDns({ server, port: 53, name, type, timeoutMs, dnssecOk }).catch(withoutFault)
-  return answer !== undefined && (answer.flags & flagBits.AA) !== 0 ? answer : undefined
+async function ask(address: string, name: string, type: number, dnssecOk = false) {
+  const answer = await queryAt({ address, port: 53 }, dnssecOk)(name, type).catch(withoutFault)
+  return hasAuthority(answer) ? answer : undefined
+}
+
+/** Whether a validating resolver accepts the address of the suffix. Undefined if the server gives no answer. */
+async function validates({ suffix, ds }: ProbedZone, address: string): Promise<boolean | undefined> {
+  const isSigned = ds.length > 0
+  const [probe, apex] = await Promise.all([
+    probeZone(queryAt({ address, port: 53 }, isSigned), suffix, isSigned).catch(withoutFault),
+    ask(address, suffix, types.A, isSigned),
+  ])
+  if (probe === undefined || probe.state === 'lame' || apex === undefined) return undefined
+  if (!isSigned) return true
+  const { checkSignatures } = await import('../checks/dnssec.ts')
+  return probe.keys && checkSignatures(suffix, ds, [probe.keys, apex], Date.now() / 1000).state !== 'failed'
 }
 
 /** Whether a validating resolver would get answers for the suffix from this address. */
-export async function answersFor({ suffix, ds }: ProbedZone, address: string): Promise<boolean> {
-  const isSigned = ds.length > 0
-  const [apex, missing, keys] = await Promise.all([
-    ask(address, suffix, types.A, isSigned),
-    // The next tenant of an address may run a parking server, which answers for every name.
-    ask(address, `missing.ns.${suffix}`, types.A),
-    isSigned ? ask(address, suffix, types.DNSKEY, true) : undefined,
+export async function answersFor(zone: ProbedZone, address: string): Promise<boolean> {
+  // The next tenant of an address may run a parking server, which answers for every name.
+  const [isValid, missing] = await Promise.all([
+    validates(zone, address),
+    ask(address, `missing.ns.${zone.suffix}`, types.A),
   ])
-  if (apex === undefined || rcodeOf(apex) !== rcodes.NOERROR || missing?.answers.length !== 0) return false
-  return !isSigned || (keys !== undefined && (await validates({ suffix, ds }, keys, apex)))
-}
-
-async function validates({ suffix, ds }: ProbedZone, keys: Message, apex: Message): Promise<boolean> {
-  const { checkSignatures } = await import('../checks/dnssec.ts')
-  return checkSignatures(suffix, ds, [keys, apex], Date.now() / 1000).state !== 'failed'
+  return isValid === true && missing?.answers.length === 0
 }
 
 /** No route or endpoint causes this fault, and other edges do not notice it. */
 async function signsWrongly(zone: ProbedZone, address: string): Promise<boolean> {
-  if (zone.ds.length === 0) return false
-  const [keys, apex] = await Promise.all(
-    [types.DNSKEY, types.A].map(type => ask(address, zone.suffix, type, true)),
-  )
-  return keys !== undefined && apex !== undefined && !(await validates(zone, keys, apex))
+  return zone.ds.length > 0 && (await validates(zone, address)) === false
 }
 
 async function listsHost(server: string, host: string, address: string | undefined): Promise<boolean> {

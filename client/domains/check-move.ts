@@ -3,7 +3,7 @@
 
 import { equalBytes } from '../../base/bytes.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'
@@ -21,8 +21,8 @@ import { digestTypes, dsBytes, type PublicKey, readDnskey } from '../../resolver
 import { parseType, types } from '../../resolver/wire/codes.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
-import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
+import { keysAt, probeZone, queryAt, rdataIn } from '../delegation/probe-zone.ts'
 import type { Parent } from './ask-parent.ts'
 import { isChallengeAlias } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
@@ -67,9 +67,9 @@ export async function checkMove(move: Move): Promise<MoveReport> {
   const apex = parseName(move.domain)
   const keys = await Promise.all(
     move.newServers.map(async server => {
-      // An edge answers for the keys of a domain that is only claimed, but for no other records.
-      const [answer] = await answerOf([server], apex, { name: '@', type: 'CAA' })
-      return answer === noAnswer ? undefined : keysAt(server, apex)
+      const probe = await probeZone(queryAt(server), move.domain, true).catch(withoutFault)
+      if (probe?.keys === undefined || probe.state === 'lame' || probe.state === 'partial') return undefined
+      return rdataIn(probe.keys, types.DNSKEY)
     }),
   )
   const serving = move.newServers.filter((_, i) => keys[i] !== undefined)
@@ -89,7 +89,7 @@ export async function checkMove(move: Move): Promise<MoveReport> {
     return { ...report, problems: [...problems, ...report.problems, ...dsProblems(move, apex)] }
   }
   const old = await answeringFirst(move.oldServers, apex)
-  const oldKeys = (await keysAt(old[0]!, apex)) ?? []
+  const oldKeys = (await keysAt(queryAt(old[0]!), move.domain)) ?? []
   const report =
     serving.length === 0 ? { compared: 0, problems: [], notes: [] } : await compare(move, old, serving)
   const newKeys = keys.find(served => served !== undefined)
@@ -111,17 +111,6 @@ function withoutComparison({ parent }: Move): MoveReport {
   const why = hosts === '' ? 'the domain has no name servers' : `no address of ${hosts} is found`
   const text = `nothing was compared, because ${why}: --from ADDRESS names a server of the present provider`
   return hosts === '' ? { ...nothing, notes: [text] } : { ...nothing, problems: [text] }
-}
-
-/** Returns undefined if the server does not answer for the zone. */
-export async function keysAt(server: ListenAddress, apex: Name): Promise<Uint8Array[] | undefined> {
-  try {
-    const { records, referral } = await askServers([server], apex, types.DNSKEY)
-    return referral.length > 0 ? undefined : records.map(({ data }) => dataOctets(data))
-  } catch (error) {
-    if (isFault(error, 'net/unreachable')) return undefined
-    throw error
-  }
 }
 
 const includes = (keys: readonly Uint8Array[], key: Uint8Array): boolean =>

@@ -20,11 +20,9 @@ import {
 } from '../../resolver/delegation/evaluate-claims.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
-import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { flagBits } from '../../resolver/wire/header.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
-import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { keysAt, probeZone, type Query, queryAt, rdataIn } from '../delegation/probe-zone.ts'
 import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import { parentFromEdge, queryEdge } from '../io/edge-dns.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -41,26 +39,21 @@ export async function securityAt(
   domain: string,
   ds: Delegation['ds'],
 ): Promise<Security> {
-  const keys = await keysAtAny(edges, domain)
+  const asked = edges
+    .slice(0, askedMax)
+    .map(async edge => (await signingKeysAt(edge, domain)) ?? Promise.reject())
+  const keys = await Promise.any(asked).catch(() => undefined)
   return keys === undefined ? 'unclear' : securityOf(parseName(domain), ds, keys)
 }
 
-/** The keys that the first answering edge has for the domain; undefined if none serves it. */
-async function keysAtAny(
-  edges: readonly RegisteredEdge[],
-  domain: string,
-): Promise<Uint8Array[] | undefined> {
-  const asked = edges.slice(0, askedMax).map(edge => keysAt(edge, domain))
-  return Promise.any(asked).catch(() => undefined)
+function queryOf(edge: RegisteredEdge): Query {
+  return (name, type) => queryEdge(endpointOf(edge), name, type, keysTimeoutMs)
 }
 
-/** Whether an edge has a zone for exactly this domain. Edges refuse a query for CAA while it is only claimed. */
+/** Whether an edge has a zone for exactly this domain. */
 export async function answersFor(edges: readonly RegisteredEdge[], domain: string): Promise<boolean> {
-  const asked = edges.slice(0, askedMax).map(async edge => {
-    const { answers, authorities } = await queryEdge(endpointOf(edge), domain, types.CAA, keysTimeoutMs)
-    return [...answers, ...authorities].some(({ name }) => nameText(name) === `${domain}.`)
-  })
-  return (await Promise.allSettled(asked)).some(result => result.status === 'fulfilled' && result.value)
+  const asked = edges.slice(0, askedMax).map(edge => probeZone(queryOf(edge), domain).catch(withoutFault))
+  return (await Promise.all(asked)).some(probe => probe?.state === 'served')
 }
 
 /** Returns the addresses of the name servers that send no answer of any kind to this machine, if it can ask. */
@@ -73,26 +66,21 @@ export async function silentServers(
   const asked = [...addresses].map(async server => {
     if (proxyFor(server, 443) !== undefined) return []
     const port = edges.find(({ addresses }) => addresses[0] === server)?.dnsPort ?? 53
-    const query = { server, port, name: domain, type: types.SOA, timeoutMs: keysTimeoutMs }
-    return (await queryDns(query).catch(withoutFault)) === undefined ? [server] : []
+    return (await queryAt({ address: server, port })(domain, types.SOA).catch(withoutFault)) ? [] : [server]
   })
   return (await Promise.all(asked)).flat()
 }
 
-/** The RDATA of the keys that sign a server's DNSKEY set. Throws if the server is not authoritative for the zone. */
-async function keysAt(edge: RegisteredEdge, domain: string): Promise<Uint8Array[]> {
-  const { flags, answers } = await queryEdge(endpointOf(edge), domain, types.DNSKEY, keysTimeoutMs)
-  if ((flags & flagBits.AA) === 0)
-    throw new Fault('net/unreachable', `${edge.addresses[0]} does not serve ${domain}`)
-  const dataOf = (records: typeof answers, wanted: number): Uint8Array[] =>
-    records.filter(({ type }) => type === wanted).map(({ data }) => dataOctets(data))
-  const keys = dataOf(answers, types.DNSKEY)
-  const server = edge.addresses[0]!
+/** Returns the RDATA of the keys that sign an edge's DNSKEY set, or undefined as `keysAt`. */
+async function signingKeysAt(edge: RegisteredEdge, domain: string): Promise<Uint8Array[] | undefined> {
+  const keys = await keysAt(queryOf(edge), domain)
+  const address = edge.addresses[0]!
   // The API gives no signatures, and a zone with one pair of keys has none of another provider.
-  if (keys.length <= 2 || proxyFor(server, 443) !== undefined) return keys
-  const query = { server, port: edge.dnsPort, name: domain, type: types.DNSKEY, timeoutMs: keysTimeoutMs }
-  const signed = await queryDns({ ...query, dnssecOk: true }).catch(withoutFault)
-  return signingKeys(keys, dataOf(signed?.answers ?? [], types.RRSIG))
+  if (keys === undefined || keys.length <= 2 || proxyFor(address, 443) !== undefined) return keys
+  const signed = await queryAt({ address, port: edge.dnsPort }, true)(domain, types.DNSKEY).catch(
+    withoutFault,
+  )
+  return signingKeys(keys, signed ? rdataIn(signed, types.RRSIG) : [])
 }
 
 /** Without port 53, a team's own edges read the parent zone. Those of an open network are not trusted. */

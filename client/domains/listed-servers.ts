@@ -2,10 +2,8 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { type NameServer, needsGlue } from '../../registry-contract/names/name-servers.ts'
-import { types } from '../../resolver/wire/codes.ts'
-import { parseName } from '../../resolver/wire/name.ts'
+import { probeZone, queryAt } from '../delegation/probe-zone.ts'
 import type { Parent } from './ask-parent.ts'
-import { askServers } from './scan-zone.ts'
 
 interface ListedServers {
   readonly problems: readonly string[]
@@ -60,9 +58,9 @@ export async function checkListedServers(
 }
 
 async function hasZone(domain: string, addresses: readonly string[]): Promise<boolean> {
-  const servers = addresses.slice(0, 4).map(address => ({ address, port: 53 }))
-  const answer = await askServers(servers, parseName(domain), types.SOA).catch(withoutFault)
-  return answer !== undefined && answer.records.length > 0
+  for (const address of addresses.slice(0, 4))
+    if ((await probeZone(queryAt({ address, port: 53 }), domain).catch(withoutFault))?.hasSoa) return true
+  return false
 }
 
 /** Whether the parent lists name servers, and none of them has an address. */

@@ -35,10 +35,11 @@ import { readSignature } from '../../resolver/dnssec/rrsig.ts'
 import { defaultPlan } from '../../resolver/dnssec/sign-zone.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
+import { keysAt, queryAt } from '../delegation/probe-zone.ts'
 import { beginRollover, type RollChoices } from '../zone-files/key-requests.ts'
 import { otherServersOf, type Parent } from './ask-parent.ts'
 import { changeZone } from './change-zone.ts'
-import { dsTextsOf, entryKeyTextsOf, keysAt } from './check-move.ts'
+import { dsTextsOf, entryKeyTextsOf } from './check-move.ts'
 import { type ChosenKeys, chooseKeys, type KeyChoices, openFolder } from './choose-keys.ts'
 import type { DomainSession } from './domain-session.ts'
 import { type Admitted, recipientsOf, signingOf } from './give-secrets.ts'
@@ -295,7 +296,9 @@ async function otherKeysOf(
   const moving = parent.ds.length > 0 ? otherServersOf(parent) : []
   const servers = options.with === undefined ? moving : [parseListenAddress('--with', options.with, 53)]
   if (servers.length === 0) return settings.signing?.otherKeys ?? []
-  const found = (await Promise.all(servers.map(server => keysAt(server, apex)))).find(keys => keys?.length)
+  const found = (await Promise.all(servers.map(server => keysAt(queryAt(server), domain)))).find(
+    keys => keys?.length,
+  )
   if (found !== undefined) return found.flatMap(octets => readDnskey(apex, octets) ?? []).map(dnskeyText)
   const addresses = servers.map(({ address }) => address).join(', ')
   throw new Fault('net/unreachable', `${addresses} answered with no keys of ${domain}`, {

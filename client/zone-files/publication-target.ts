@@ -28,9 +28,9 @@ import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '..
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { type EdgeRecord, isEdgeRecordName, parseEdgeRecord } from '../../resolver/zone/edge-records.ts'
+import { keysAt, queryAt } from '../delegation/probe-zone.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
-import { keysAt } from '../domains/check-move.ts'
 import { keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
 import { requireNewPoliciesLegible } from '../domains/guard-mail.ts'
 import { requireAcceptedKeys } from '../domains/known-keys.ts'
@@ -176,7 +176,7 @@ export class PublicationTarget {
     }
     const asked = live
       .slice(0, 4)
-      .map(({ address, dnsPort }) => keysAt({ address, port: dnsPort }, this.apex))
+      .map(({ address, dnsPort }) => keysAt(queryAt({ address, port: dnsPort }), this.#domain))
     const answers = (await Promise.all(asked)).filter(keys => keys !== undefined)
     this.#keys = answers.find(keys => keys.length > 0) ?? answers[0]
     this.#parent = log && (await askParent(live, log.id))
