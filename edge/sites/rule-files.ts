@@ -173,5 +173,8 @@ export function createRuleCache(
   }
 }
 
-/** Raised when a version may have something that closes its site at an edge that does not know it. */
+/**
+ * Raised when a version may have something that closes its site at an edge that does not know it. Commands must then
+ * refuse to make such a version live while an edge reports a lower format.
+ */
 export const siteFormat = 1
