@@ -58,7 +58,7 @@ async function requireProtectedFilesKept(
   earlier: string,
   edge: NetworkEdge,
 ): Promise<void> {
-  const publish = async (text: string): Promise<{ cid: string }> => {
+  const publish = async (text: string): Promise<{ root: string }> => {
     await writeWhole(join(folder, 'static', 'index.html'), text)
     return publisher.command(present, 'publish static static --yes')
   }
@@ -66,10 +66,11 @@ async function requireProtectedFilesKept(
   await publish('a site without rules')
   await publisher.command(earlier, 'rule add static block --path /staff/* --yes')
   await publish('no file below the rule')
-  await writeWhole(join(folder, 'static', 'staff', 'list.txt'), 'private')
-  const { cid } = await publish('a file below the rule')
-  const byCid = (path: string) => fetchSite(edge, edge.address, `/ipfs/${cid}/${path}`)
-  assert.deepEqual([(await byCid('index.html')).status, (await byCid('staff/list.txt')).status], [200, 404])
+  await writeWhole(join(folder, 'static', 'staff', 'list.txt'), 'the list of the staff')
+  const { root } = await publish('a file below the rule')
+  const blocks = `${(await fetchSite(edge, edge.address, `/ipfs/${root}?format=car`)).body}`
+  assert.match(blocks, /a file below the rule/)
+  assert.doesNotMatch(blocks, /the list of the staff/)
 }
 
 async function addressesAt({ address, dnsPort }: NetworkEdge): Promise<string[]> {
