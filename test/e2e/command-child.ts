@@ -38,10 +38,11 @@ async function run(words: readonly string[]): Promise<number> {
 }
 
 process.on('disconnect', () => endProcess())
-process.on('message', async ({ words, env }: CommandRequest) => {
+process.on('message', async ({ words, env, cwd }: CommandRequest) => {
   Object.assign(printed, { stdout: '', stderr: '' })
   withdrawKeys()
   replaceEnvironment(env)
+  if (cwd !== undefined) process.chdir(cwd)
   process.exitCode = undefined
   const code = await run(words)
   process.exitCode = undefined

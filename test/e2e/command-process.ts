@@ -8,13 +8,18 @@ import type { Ran } from '../harness/processes.ts'
 
 export interface CommandRequest {
   readonly words: readonly string[]
+  /** The whole environment. */
   readonly env: NodeJS.ProcessEnv
+  readonly cwd?: string
 }
 
 export interface CommandProcess {
   /** Run one command at a time. */
   run(words: readonly string[], env?: NodeJS.ProcessEnv): Promise<Ran>
+  runAs(request: CommandRequest): Promise<Ran>
   stop(): void
+  /** Rejects when the process has ended. */
+  readonly ended: Promise<never>
 }
 
 /** Skips what `inxt edge` reports to its parent on the same channel. */
@@ -36,12 +41,15 @@ export function startCommandProcess(inside: readonly string[] = []): CommandProc
     throw new Error(`the process for commands ended with ${code}`)
   })
   ended.catch(() => {})
+  function runAs(request: CommandRequest): Promise<Ran> {
+    const answer = nextResult(child)
+    child.send(request)
+    return Promise.race([answer, ended])
+  }
   return {
-    async run(words, env) {
-      const answer = nextResult(child)
-      child.send({ words, env: { ...process.env, ...env } } satisfies CommandRequest)
-      return await Promise.race([answer, ended])
-    },
+    run: (words, env) => runAs({ words, env: { ...process.env, ...env } }),
+    runAs,
+    ended,
     stop: () => void (child.connected && child.disconnect()),
   }
 }

@@ -16,7 +16,7 @@ import { blockPathOf } from '../../content/io/block-files.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
 import { until } from '../harness/processes.ts'
-import { startTeamNetwork } from './team-network.ts'
+import { startTeamNetwork, withCommandPool } from './team-network.ts'
 
 const pageOf = (name: string): string => `the page of ${name}\n`.repeat(100)
 const blockOf = (name: string): string => formatCid(cidOf(rawCodec, utf8(pageOf(name))))
@@ -31,7 +31,8 @@ async function startEdges(count: number, stack: AsyncDisposableStack, place?: Pl
     'content.replicas=2',
     'content.siteBytesMax=1MiB',
   ]
-  const network = await startTeamNetwork(count, stack, Array(count).fill(settings), place)
+  const started = await startTeamNetwork(count, stack, Array(count).fill(settings), place)
+  const network = withCommandPool(started, stack)
   const inxt = (line: string) => network.json('ada', line)
   const publish = async (name: string, site: string, options = ''): Promise<void> => {
     await writeWhole(join(network.folder, name, 'index.html'), pageOf(name))

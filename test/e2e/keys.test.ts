@@ -11,17 +11,18 @@ import type { KeyList } from '../../client/keys/list-keys.ts'
 import type { NewKey } from '../../client/keys/new-key.ts'
 import type { RevokedKey } from '../../client/keys/revoke-key.ts'
 import type { DescribedVersion } from '../../client/publish/version-history.ts'
-import { inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
+import { outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
 import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
+import { CommandPool } from './command-pool.ts'
 import { followPublishingGuides } from './publishing-guides.ts'
 import { startTeamNetwork } from './team-network.ts'
 
-const program = inxtPath
 const guide = (section: string): Promise<Step[]> => stepsIn('publishing/ci.md', section)
 
 describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
+  const commands = stack.use(new CommandPool())
   const tokens = new Map<string, string>()
   let [folder, origin, invitation, edgeData] = ['', '', '', '']
 
@@ -39,9 +40,8 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   async function run(who: string, line: string): Promise<Ran> {
     const home = join(folder, who)
     await mkdir(home, { recursive: true })
-    const variables = [`PATH=${process.env['PATH']}`, `HOME=${home}`, `INXT_KEY=${tokens.get(who) ?? ''}`]
-    const script = `inxt() { '${process.execPath}' '${program}' "$@"; }; ${line}`
-    return ran('env', ['-i', ...variables, 'NO_COLOR=1', 'sh', '-c', script], { cwd: home })
+    const env = { PATH: process.env['PATH'], HOME: home, INXT_KEY: tokens.get(who) ?? '', NO_COLOR: '1' }
+    return commands.runLine(line, { cwd: home, env })
   }
 
   async function succeed(who: string, line: string): Promise<string> {

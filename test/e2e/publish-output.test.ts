@@ -15,10 +15,12 @@ import { messageLengthMax } from '../../registry-contract/signed/noted-versions.
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
+import { CommandPool } from './command-pool.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
   const stack = new AsyncDisposableStack()
+  const commands = stack.use(new CommandPool())
   let network: TeamNetwork
 
   before(async () => {
@@ -31,9 +33,9 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
   /** With an answer, the command runs at a terminal. */
   function run(args: string, answer?: 'y' | 'n'): Promise<Ran> {
     const command = `'${process.execPath}' '${inxtPath}' ${args}`
-    const line = answer === undefined ? command : `echo ${answer} | script -qec "${command}" /dev/null`
-    const variables = [`PATH=${process.env['PATH']}`, `HOME=${network.folder}/ada`, 'NO_COLOR=1']
-    return ran('env', ['-i', ...variables, 'sh', '-c', line], { cwd: network.folder })
+    const line = answer === undefined ? `inxt ${args}` : `echo ${answer} | script -qec "${command}" /dev/null`
+    const env = { PATH: process.env['PATH'], HOME: join(network.folder, 'ada'), NO_COLOR: '1' }
+    return commands.runLine(line, { cwd: network.folder, env })
   }
 
   const succeed = async (args: string, answer?: 'y'): Promise<string> =>

@@ -59,7 +59,7 @@ import { createDashboardClient } from '../dashboard-client.ts'
 import { runInxt } from '../harness/launcher.ts'
 import { outputOf, until } from '../harness/processes.ts'
 import { apiTables } from '../manual/api-tables.ts'
-import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
+import { startTeamNetwork, type TeamEdge, type TeamNetwork, withCommandPool } from './team-network.ts'
 
 const marker = `marker${randomBytes(8).toString('hex')}`
 const rules = JSON.stringify({ access: [{ path: ['/staging/*', '/plan.html'], passwordSecret: 'USERS' }] })
@@ -157,7 +157,7 @@ describe('an unauthenticated client at a private network', () => {
 
   before(async () => {
     stack.defer(() => client.close())
-    network = await startTeamNetwork(2, stack)
+    network = withCommandPool(await startTeamNetwork(2, stack), stack)
     for (const [name, files] of Object.entries(folders))
       for (const [path, text] of Object.entries(files)) {
         await mkdir(dirname(join(network.folder, name, path)), { recursive: true })

@@ -8,6 +8,7 @@ import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { invitationFor, resumePrivateEdge, runInxt, startPrivateEdge } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
 import { outputOf, type Ran, type Started } from '../harness/processes.ts'
+import { CommandPool } from './command-pool.ts'
 
 export interface TeamEdge {
   readonly address: string
@@ -83,11 +84,28 @@ export async function startTeamNetwork(
     edges,
     rootAddress,
     invitation: await invitationFor('publisher', founded),
-    run,
-    json: async (person, line) => JSON.parse(outputOf(await run(person, `${line} --json`), line)),
+    ...commandsOf(run),
     change,
     pidOf: edge => processes.get(edge)!.child.pid!,
     kill: async edge => void (await processes.get(edge)!.stop()),
     restart: async edge => void processes.set(edge, stack.use(await resumePrivateEdge(edge.data, { home }))),
   }
+}
+
+function commandsOf(run: TeamNetwork['run']): Pick<TeamNetwork, 'run' | 'json'> {
+  return {
+    run,
+    json: async (person, line) => JSON.parse(outputOf(await run(person, `${line} --json`), line)),
+  }
+}
+
+/** Returns the network with one process for all commands of a person, which pays from the third command on. */
+export function withCommandPool(network: TeamNetwork, stack: AsyncDisposableStack): TeamNetwork {
+  const pool = stack.use(new CommandPool())
+  const run: TeamNetwork['run'] = (person, line) => {
+    const home = join(network.folder, person)
+    const env = { ...process.env, XDG_CONFIG_HOME: home, XDG_CACHE_HOME: home }
+    return pool.run(line.split(' '), { cwd: network.folder, env })
+  }
+  return { ...network, ...commandsOf(run) }
 }
