@@ -44,6 +44,8 @@ const longest = [
   'keys',
   'zones',
   'move-domain',
+  'released-backups',
+  'dropped-versions',
   'doctor',
   'package',
   'container',
