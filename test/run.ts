@@ -44,7 +44,7 @@ const testMs = 600_000
  */
 const idleShareMin = 0.15
 const processesPerCoreMax = 3
-/** Ends a run that hangs. On two cores, the system tests take 20 minutes, and over 45 if the host is busy. */
+/** Ends a run that hangs. On two slow cores, the system tests can take over 45 minutes. */
 const runMs = 70 * 60_000
 
 /** parseArgs has no option whose value may be left out. */
