@@ -31,6 +31,7 @@ for (const [what, query, state, hasSoa, keys] of [
   ['has the name in a zone above', server(() => AA, []), 'enclosed', false, []],
   ['denies the name', server(() => AA | rcodes.NXDOMAIN, []), 'lame', false, []],
   ['answers from a cache', server(() => 0), 'lame', false, undefined],
+  ['fails', server(() => AA | rcodes.SERVFAIL, []), 'lame', false, undefined],
 ] as const)
   test(`a server that ${what}`, async () => {
     assert.partialDeepStrictEqual(await probeZone(query, 'Shop.example'), { state, hasSoa })

@@ -43,7 +43,10 @@ export async function probeZone(query: Query, zone: string, withKeys = false): P
   const isLame = !hasAuthority(soa) || rcodeOf(soa) !== rcodes.NOERROR
   const hasSoa = !isLame && soa.answers.some(one => one.type === types.SOA && foldCase(one.name) === apex)
   const state = isLame ? 'lame' : !hasAuthority(caa) ? 'partial' : hasSoa ? 'served' : 'enclosed'
-  return { state, hasSoa, soa, caa, keys: hasAuthority(keys) ? keys : undefined }
+  // A server that fails has not said that the zone has no keys.
+  const knowsKeys =
+    hasAuthority(keys) && (rcodeOf(keys) === rcodes.NOERROR || rcodeOf(keys) === rcodes.NXDOMAIN)
+  return { state, hasSoa, soa, caa, keys: knowsKeys ? keys : undefined }
 }
 
 export const rdataIn = ({ answers }: Message, type: number): Uint8Array[] =>
