@@ -8,7 +8,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { commitOf } from '../base/io/version.ts'
 import { forgetBuild, isBuildCurrent, recordBuild } from '../cli/current-build.mjs'
 import { compileContracts } from '../registry-contract/io/deployment/compile.ts'
@@ -21,7 +21,8 @@ const startedAt = Date.now()
 // Test inputs: examples/sites native deploy/tsconfig.json
 const root = join(import.meta.dirname, '..')
 // npm calls `prepare` twice for an installation from git, and again when the first `npx inxt` links a checkout.
-if (['exec', 'install', 'ci'].includes(`${process.env['npm_command']}`) && isBuildCurrent()) process.exit()
+const mayBeRepeated = process.env['npm_command'] === 'exec' || basename(root).startsWith('git-clone')
+if (mayBeRepeated && isBuildCurrent()) process.exit()
 const dist = join(root, 'dist')
 
 const program = await bundleProgram()
