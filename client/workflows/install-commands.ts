@@ -80,9 +80,9 @@ export async function installCommands(needs: BuildNeeds): Promise<Installation> 
       notes.push(`no requirements file names ${pythonTool}: add the site's theme and plugins to the workflow`)
     commands.push(apt('python3-pip'), ...(listed ?? [`${pip} ${pipPackages(pythonTool)}`]))
   }
-  const { image, major, note } = nodeImageFor(needs.base, needs.variables['NODE_VERSION'])
+  const { image, note } = nodeImageFor(needs.base, needs.variables['NODE_VERSION'])
   if (note !== undefined) notes.push(note)
-  return { image, commands: [...commands, ...(await nodeCommands(needs, major))], notes }
+  return { image, commands: [...commands, ...(await nodeCommands(needs))], notes }
 }
 
 function gemCommand(needs: BuildNeeds): string {
@@ -101,7 +101,7 @@ function pythonCommands(needs: BuildNeeds, tool: string): string[] | undefined {
   return [`${pip} uv`, inFolder(needs, folder, `${exportList} && ${pip} -r /tmp/requirements.txt`)]
 }
 
-async function nodeCommands(needs: BuildNeeds, nodeMajor: number): Promise<string[]> {
+async function nodeCommands(needs: BuildNeeds): Promise<string[]> {
   if (folderWith(needs, 'package.json') === undefined) return []
   const { name, folder, install } = packageManagerOf(needs.base)
   const withTool = (tool: string) => [`npm install -g --force ${tool}`, inFolder(needs, folder, install)]
@@ -109,8 +109,8 @@ async function nodeCommands(needs: BuildNeeds, nodeMajor: number): Promise<strin
   if (name === 'bun') return withTool(name)
   if (name === 'pnpm' && !/"packageManager"\s*:\s*"pnpm@/.test(textOf(join(folder, 'package.json'))))
     return withTool(`pnpm@${await pnpmVersion(needs, folder)}`)
-  // Corepack provides the version that the project declares. Its later releases drop older versions of Node.js.
-  return withTool(nodeMajor < 22 ? 'corepack@0.33' : 'corepack')
+  // Corepack provides the version that the project declares.
+  return withTool('corepack')
 }
 
 async function pnpmVersion({ variables }: BuildNeeds, folder: string): Promise<string> {

@@ -1,4 +1,4 @@
-// Chooses the image of a workflow by the version of Node.js that the project names.
+// Chooses the image of a workflow by the version of Node.js that the project names, if inxt runs on that.
 
 import { join } from 'node:path'
 import { textOf } from '../project/generators/settings.ts'
@@ -6,22 +6,17 @@ import { foldersUpToRepository } from '../project/repository.ts'
 
 export interface NodeImage {
   readonly image: string
-  readonly major: number
   readonly note?: string
 }
 
-const usual = { image: 'node:26-trixie', major: 26 }
-const codeNames: Readonly<Record<string, string>> = {
-  hydrogen: '18',
-  iron: '20',
-  jod: '22',
-  krypton: '24',
-  lithium: '26',
-}
-const majorMin = 18
-const trixieMajorMin = 24
-/** Earlier minor versions have no image with Debian 12, whose curl and pip the jobs need. */
-const minorMin: Readonly<Record<number, number>> = { 18: 17, 20: 4 }
+const majorMin = 26
+const usual = { image: `node:${majorMin}-trixie` }
+/** Aliases of nvm. `lts/*` follows the releases, as the tag `lts` does. */
+const aliases = new Map([
+  ['*', `${majorMin}`],
+  ['lts/*', 'lts'],
+  ['lts/lithium', '26'],
+])
 const sources = [
   ['.nvmrc', /^\s*([^\s#]+)/m],
   ['.node-version', /^\s*([^\s#]+)/m],
@@ -37,26 +32,18 @@ export function nodeImageFor(base: string, ofHost: string | undefined): NodeImag
   )
   const wanted = ofHost ?? named[0]
   if (wanted === undefined) return usual
-  // The tag follows the releases, as the alias of nvm does.
-  if (wanted.trim().toLowerCase() === 'lts/*') return { ...usual, image: 'node:lts-trixie' }
   const version = versionFor(wanted) ?? ''
-  const [major = 0, minor = Infinity] = version.split('.').map(Number)
-  const instead = (node: NodeImage): NodeImage => ({
-    ...node,
-    note: `the project names Node.js ${JSON.stringify(wanted)}, but the workflow uses the image ${node.image}`,
-  })
-  if (major < majorMin || major === 19) return instead(usual)
-  if (minor < (minorMin[major] ?? 0)) return instead({ image: `node:${major}-bookworm`, major })
-  if (version === `${usual.major}`) return usual
-  return { image: `node:${version}-${major >= trixieMajorMin ? 'trixie' : 'bookworm'}`, major }
+  if (version === 'lts' || Number.parseInt(version, 10) >= majorMin)
+    return { image: `node:${version}-trixie` }
+  const why = `the project names Node.js ${JSON.stringify(wanted)}, but inxt needs ${majorMin}`
+  return { ...usual, note: `${why}, so the workflow uses the image ${usual.image}` }
 }
 
 /** Reduces an alias of nvm, or the last alternative of a range, to a version. */
 function versionFor(wanted: string): string | undefined {
   const text = wanted.split('||').at(-1)!.trim().toLowerCase()
-  if (text === '*') return `${usual.major}`
-  if (text.startsWith('lts/')) return new Map(Object.entries(codeNames)).get(text.slice(4))
+  if (aliases.has(text)) return aliases.get(text)
   const least = /^(?:>=?|\^) *v?(\d+)/.exec(text)?.[1]
   if (least === undefined) return /^[=~]?v?(\d+(\.\d+){0,2})/.exec(text)?.[1]
-  return /[<^]/.test(text) ? least : `${Math.max(Number(least), usual.major)}`
+  return /[<^]/.test(text) ? least : `${Math.max(Number(least), majorMin)}`
 }

@@ -72,19 +72,19 @@ test('a workflow replaces no pipeline, and takes no code from the name of a bran
   await assert.rejects(plan('github', page, { encrypt: true }), /encrypted site/)
 })
 
-test("a workflow has the project's Node.js, a locale and Git LFS", async () => {
+test("a workflow has the project's Node.js if inxt runs on it, a locale and Git LFS", async () => {
   const engines = (node: string) => ({ 'package.json': JSON.stringify({ engines: { node } }) })
   const rows: [files: Record<string, string>, tag: string, isNoted?: boolean][] = [
     [{}, '26-trixie'],
-    [{ '.nvmrc': '# pinned\nv20.11.1\r\n', ...engines('>=18') }, '20.11.1-bookworm'],
-    [{ '.nvmrc': '20', 'site/.nvmrc': 'lts/jod' }, '22-bookworm'],
+    [{ '.nvmrc': '# pinned\nv26.11.1\r\n', ...engines('>=18') }, '26.11.1-trixie'],
+    [{ '.nvmrc': '27', 'site/.nvmrc': 'lts/jod' }, '26-trixie', true],
     [{ '.tool-versions': 'ruby 3\nnodejs 26.1.0' }, '26.1.0-trixie'],
     [{ '.nvmrc': 'lts/*\n' }, 'lts-trixie'],
     [{ '.nvmrc': 'lts/lithium' }, '26-trixie'],
     [engines('>=18'), '26-trixie'],
-    [engines('^20.19 || ^22.12'), '22-bookworm'],
-    [engines('>=20 <21'), '20-bookworm'],
-    [{ '.node-version': '18.12.0' }, '18-bookworm', true],
+    [engines('^20.19 || ^22.12'), '26-trixie', true],
+    [engines('>=27 <28'), '27-trixie'],
+    [{ '.node-version': '18.12.0' }, '26-trixie', true],
     [{ '.nvmrc': '$(id)' }, '26-trixie', true],
   ]
   for (const [files, tag, isNoted = false] of rows) {
