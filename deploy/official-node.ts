@@ -9,8 +9,8 @@ import { type NodeRuntime, requireCurrent } from '../cli/commands/upgrade/node-r
 
 const downloadMs = 600_000
 const hint =
-  'Give --node a folder with SHASUMS256.txt and node-VERSION-linux-ARCH.tar.gz from https://nodejs.org/dist, ' +
-  `or build only for this machine with --arch ${process.arch}.`
+  'Put SHASUMS256.txt and node-VERSION-linux-ARCH.tar.gz from https://nodejs.org/dist into a folder, and run ' +
+  `\`npm run release -- --node FOLDER\`. Or build only for this machine with --arch ${process.arch}.`
 
 /** `source` is a folder or its URL. Unpacks the program and its licence into `work`. Fault tool/missing. */
 export async function officialNode(source: string, arch: string, work: string): Promise<NodeRuntime> {
