@@ -1,7 +1,7 @@
 // Tells assets from pages and data by their media type. A type never makes a response public.
 
 import { memoized } from '../semantics/memoized.ts'
-import { type Field, fieldValue } from '../semantics/message.ts'
+import { type Field, fieldValue, hasField } from '../semantics/message.ts'
 
 /** `code`: style sheets, scripts, fonts and WebAssembly. `download`: also video and audio. */
 export type AssetKind = 'code' | 'picture' | 'download'
@@ -28,3 +28,11 @@ export function assetKindOf(fields: readonly Field[], target: string): AssetKind
   const type = fieldValue(fields, 'content-type') ?? ''
   return defaultType.test(type) && fontPath.test(target) ? 'code' : kindOfType(type)
 }
+
+/**
+ * Whether the origin must confirm the copy of strangers for each user. Guests often have sessions too. They get a
+ * sample of a book or film where members get all of it, and the default of an avatar or script that a program makes.
+ * Web servers send `Last-Modified` with a file.
+ */
+export const mayDifferByUser = (fields: readonly Field[], target: string): boolean =>
+  assetKindOf(fields, target) === 'download' || !hasField(fields, 'last-modified')

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { eventually } from '../../base/io/eventually.ts'
 import { standInAddress } from '../../base/pages/own-requests.ts'
-import { fileServer, session, typed, week } from '../io/testing-file-server.ts'
+import { dated, fileServer, session, typed, week } from '../io/testing-file-server.ts'
 import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { type Field, hasField } from '../semantics/message.ts'
 import { createTestCache, respond } from './testing-cache.ts'
@@ -69,6 +69,16 @@ test('a cookie for something else says nothing about sessions, and a difference 
     assert.equal((await visit('/config.js', session(user))).text, user === 'admin' ? 'own' : 'common')
 })
 
+test('a user gets her own generated asset, although guests with sessions get that of strangers', async () => {
+  const textFor = (user?: string): string => (user === 'member' ? 'own' : 'default')
+  for (const asset of [picture, script]) {
+    const { visit, statuses } = fileServer((_, user) => ({ ...asset(textFor(user)), isGenerated: true }))
+    for (const user of ['a', 'b', 'c', 'member'])
+      assert.equal((await visit('/me', session(user))).text, textFor(user))
+    assert(statuses().includes(304))
+  }
+})
+
 test('a reload gives a user her own asset, also for later requests', async () => {
   const { visit } = fileServer((_, user) => picture(user === 'b' ? 'own' : 'default'))
   await visit('/avatar', session('a'))
@@ -104,7 +114,7 @@ test('a public refusal or placeholder that only the edge has asked for does not 
   for (const status of [200, 302, 404]) {
     const { get } = createTestCache(({ fields }) =>
       hasField(fields, 'cookie')
-        ? respond('own', week, typed('image/png'))
+        ? respond('own', week, dated, typed('image/png'))
         : { ...respond('other', ['Cache-Control', 'public, max-age=300'], typed('image/png')), status },
     )
     for (let i = 0; i < 3; i++)
@@ -141,7 +151,7 @@ test('bodies without a length are the same only if they end together', async () 
     [30_000, false],
   ] as const) {
     const { get } = createTestCache(({ fields }) => ({
-      ...respond('x'.repeat(hasField(fields, 'cookie') ? ownBytes : 20_000), week, typed('image/png')),
+      ...respond('x'.repeat(hasField(fields, 'cookie') ? ownBytes : 20_000), week, dated, typed('image/png')),
       sizeBytes: undefined,
     }))
     await get('/a.png', session('a')).then(nextTurn)
@@ -234,7 +244,8 @@ test('the lifetime of a rule reaches users only with what strangers get', async 
   const { url: origin } = await startOrigin(t, ({ url, headers }, to) => {
     const user = headers.cookie ?? headers['client-id']
     if (url!.startsWith('/uploads/') && user === undefined) to.writeHead(401).end('sign in')
-    else to.writeHead(200, { 'content-type': 'image/png' }).end(url!.startsWith('/uploads/') ? user : 'logo')
+    else
+      to.writeHead(200, [...typed('image/png'), ...dated]).end(url!.startsWith('/uploads/') ? user : 'logo')
   })
   const { send } = await startEdge(t, { origin, cache: [{ path: '/*.png', lifetime: '1h' }] })
   for (const name of ['cookie', 'client-id']) {

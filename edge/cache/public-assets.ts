@@ -16,7 +16,7 @@ import {
   type IngressResponse,
 } from '../semantics/message.ts'
 import { isSameAsset, type Sample, sampled } from './asset-sample.ts'
-import { assetKindOf } from './asset-types.ts'
+import { assetKindOf, mayDifferByUser } from './asset-types.ts'
 import { controlOf } from './cdn-cache-control.ts'
 import { asStranger, credentialsOf, fieldKindOf } from './credentials.ts'
 import { useOf } from './fresh-or-stale.ts'
@@ -89,8 +89,9 @@ export class PublicAssets {
       if (copy !== undefined) this.notePersonal(copy)
       return response
     }
-    // The origin must confirm a download for each user.
-    if (kind === 'download' && !hasField(response.fields, 'etag')) return response
+    // Without a tag, the origin could not confirm the copy.
+    if (mayDifferByUser(response.fields, request.target) && !hasField(response.fields, 'etag'))
+      return response
     const receivedAt = this.#options.now()
     const { fields } = withRuleLifetime(stranger.proxied, response)
     const whole = { status: 200, fields: withDate(fields, receivedAt) }

@@ -17,7 +17,7 @@ test('a file with an ETag and no lifetime is revalidated at each request, and ne
   for (const fields of heads) {
     let text: string | number = 'first'
     const { visit, statuses, forwarded } = fileServer(() =>
-      typeof text === 'number' ? text : { text, fields },
+      typeof text === 'number' ? text : { text, fields, isGenerated: true },
     )
     const seen = async (next: string | number, ...sent: Field[]) => {
       text = next
@@ -39,7 +39,7 @@ test('the answer of an application, a private file and a user’s file are not k
     [[typed('image/png'), ['Cache-Control', 'public, max-age=0']], [session('a')]],
   ]
   for (const [fields, sent] of rows) {
-    const { visit, state } = fileServer(() => ({ text: 'file', fields }))
+    const { visit, state } = fileServer(() => ({ text: 'file', fields, isGenerated: true }))
     await visit('/file', ...sent)
     assert.equal(state.storeOf('shop').usage().entries, 0, `${fields}`)
   }

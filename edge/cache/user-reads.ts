@@ -6,7 +6,7 @@ import type { Meter } from '../../base/meter.ts'
 import { discard } from '../semantics/body.ts'
 import { Canceller } from '../semantics/cancellation.ts'
 import { type Answer, emptyResponse, type IngressRequest, withChanges } from '../semantics/message.ts'
-import { assetKindOf } from './asset-types.ts'
+import { mayDifferByUser } from './asset-types.ts'
 import { confirmCopy, type Fetching } from './confirm-copy.ts'
 import { asStranger } from './credentials.ts'
 import { useOf, wantsOnlyCached } from './fresh-or-stale.ts'
@@ -34,9 +34,7 @@ export function readForUser(cache: Cache, read: CacheRead): Answer {
   if (found === undefined) return readFromOrigin(cache, read)
   const { copy, stranger } = found
   const isFresh = useOf(copy.freshness, stranger.fields, now()) !== 'validate'
-  // Guests often have sessions too, and get a sample of a book or film where members get all of it.
-  if (isFresh && assetKindOf(copy.fields, stranger.target) !== 'download')
-    return readAsStranger(cache, read, found)
+  if (isFresh && !mayDifferByUser(copy.fields, stranger.target)) return readAsStranger(cache, read, found)
   const isSlice = copy.key !== read.key
   if ((isSlice && !isFresh) || read.request.method !== 'GET' || wantsOnlyCached(stranger.fields))
     return readFromOrigin(cache, read)

@@ -1,15 +1,24 @@
 // Test fixture: an origin that serves files as nginx does, behind the cache.
 
 import { createTestCache, readResponse, respond } from '../cache/testing-cache.ts'
-import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import {
+  type Field,
+  fieldValue,
+  hasField,
+  type IngressRequest,
+  type IngressResponse,
+} from '../semantics/message.ts'
 
 export interface TestFile {
   readonly text: string
   readonly tag?: string
   readonly fields: readonly Field[]
+  /** A program makes the response, so it has no date. */
+  readonly isGenerated?: boolean
 }
 
 export const week: Field = ['Cache-Control', 'max-age=604800']
+export const dated: Field = ['Last-Modified', 'Mon, 01 Jan 2024 00:00:00 GMT']
 export const session = (user: string): Field => ['Cookie', `sid=${user}`]
 export const typed = (type: string): Field => ['Content-Type', type]
 
@@ -23,6 +32,7 @@ export function fileServer(fileFor: (request: IngressRequest, user?: string) => 
     if (typeof file === 'number') return { ...respond('refused'), status: file }
     const { text, tag = `"${text.slice(0, 20)}"` } = file
     const fields: Field[] = [...file.fields, ['ETag', tag], ['Accept-Ranges', 'bytes']]
+    if (!file.isGenerated && !hasField(fields, 'last-modified')) fields.push(dated)
     if (fieldValue(request.fields, 'if-none-match') === tag)
       return { status: 304, fields, body: undefined, sizeBytes: undefined }
     const [, start, last] = /^bytes=(\d+)-(\d*)$/.exec(fieldValue(request.fields, 'range') ?? '') ?? []

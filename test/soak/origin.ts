@@ -23,7 +23,13 @@ export class Origin {
     const user = headers.cookie ?? headers['client-id'] ?? 'nobody'
     if (url === '/account') response.writeHead(200, cacheable).end(user)
     else if (url === '/avatar.png')
-      response.writeHead(200, { ...cacheable, 'content-type': 'image/png' }).end(user)
+      response
+        .writeHead(200, {
+          ...cacheable,
+          'content-type': 'image/png',
+          'last-modified': new Date(0).toUTCString(),
+        })
+        .end(user)
     else if (!url.startsWith('/files/'))
       response.setHeaders(new Headers(cacheable)).end(this.pages.get(headers.host ?? ''))
     else if (file === undefined) response.writeHead(503).end()
