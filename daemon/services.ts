@@ -42,7 +42,7 @@ export async function openServices(
     return secretsInStore(host)(store)
   }
   const keyValue = await openKeyValueService(host, protect, space => stores?.erase(space))
-  const proxy = openProxyService(host, label => stores?.homeOf(label))
+  const proxy = await openProxyService(host, label => stores?.homeOf(label))
   shareFullOrigins(host)
   const secrets = openSecrets(host, keyValue)
   const opened: Record<string, Service> = {

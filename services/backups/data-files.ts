@@ -185,6 +185,7 @@ const leftOut = [
   'recent-failures',
   'round-trips.json',
   'allowance.json',
+  'page-notices.json',
   'databases',
   'records',
   'registry.bin.part',

@@ -6,25 +6,25 @@ import { PageNotices } from './page-notices.ts'
 import { TestExchange } from './testing-exchange.ts'
 
 /** Of four edges, the site trusts the first three. The fourth believes that it is trusted too. */
-function bench() {
+async function bench() {
   const network = new TestNetwork()
   const exchange = new TestExchange()
   const registered: Peer[] = []
-  const edges = [1, 2, 3, 4].map(number => {
+  const start = async (number: number) => {
     const host = network.start(number, { peers: { registered: () => registered } })
-    registered.push(host.peers.members().at(-1)!)
+    registered[number - 1] ??= host.peers.members().at(-1)!
     const sites = { ...host.sites, registeredEdgesOf: () => registered.slice(0, Math.max(3, number)) }
-    const notices = new PageNotices({ ...host, sites }, exchange.of(host))
+    const notices = await PageNotices.open({ ...host, sites }, exchange.of(host))
     const applied: string[] = []
     notices.onNotice((site, { kind, keys }) => applied.push(`${site} ${kind} ${keys}`))
     const tell = (key: string, client = 'a') => notices.tell('shop', { kind: 'removed', keys: [key], client })
-    return { tell, applied, peer: host.peers.self }
-  })
-  return { network, exchange, edges }
+    return { tell, applied, peer: host.peers.self, stop: () => host.stack.disposeAsync() }
+  }
+  return { network, exchange, start, edges: await Array.fromAsync([1, 2, 3, 4], start) }
 }
 
 test('a notice reaches the other trusted edges, and only they are believed', async () => {
-  const { network, edges } = bench()
+  const { network, edges } = await bench()
   edges[0]!.tell('/a')
   edges[3]!.tell('/forged')
   await network.pass(1000)
@@ -35,7 +35,7 @@ test('a notice reaches the other trusted edges, and only they are believed', asy
 })
 
 test('an edge that was cut off gets each notice once on its return', async () => {
-  const { network, exchange, edges } = bench()
+  const { network, exchange, edges } = await bench()
   exchange.cutOff.add(edges[1]!.peer)
   for (let i = 0; i < 500; i++) edges[0]!.tell(`/${i % 250}`)
   await network.pass(60_000)
@@ -45,8 +45,26 @@ test('an edge that was cut off gets each notice once on its return', async () =>
   assert.equal(edges[1]!.applied.length, 250)
 })
 
+test('a withdrawal waits for an edge through a stop or a crash of its sender, and arrives once', async () => {
+  for (const crashes of [false, true]) {
+    const { network, exchange, edges, start } = await bench()
+    exchange.cutOff.add(edges[1]!.peer)
+    edges[0]!.tell('/a')
+    await network.pass(crashes ? 6000 : 1000)
+    if (!crashes) await edges[0]!.stop()
+    await start(1)
+    if (crashes) await edges[0]!.stop()
+    await network.pass(1000)
+    exchange.cutOff.clear()
+    await network.pass(10_000)
+    await start(1)
+    await network.pass(1000)
+    assert.deepEqual([edges[1]!.applied, edges[2]!.applied], [['shop removed /a'], ['shop removed /a']])
+  }
+})
+
 test('a flood of one client leaves room for the notices of others', async () => {
-  const { network, edges } = bench()
+  const { network, edges } = await bench()
   for (let i = 0; i < 20_000; i++) edges[0]!.tell(`/${i}`)
   edges[0]!.tell('/page', 'b')
   await network.pass(10_000)

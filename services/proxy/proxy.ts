@@ -19,10 +19,13 @@ import { PageNotices } from './page-notices.ts'
 import { Purges } from './purges.ts'
 import { ShieldChoice } from './shield-choice.ts'
 
-export function openProxyService(host: Host, homeOf: (label: string) => string | undefined): Service {
+export async function openProxyService(
+  host: Host,
+  homeOf: (label: string) => string | undefined,
+): Promise<Service> {
   const { peers, settings, meter, clock, stack } = host
   const purges = new Purges(host, exchangeJson(host, 'purges'))
-  const notices = new PageNotices(host, exchangeJson(host, 'notices'))
+  const notices = await PageNotices.open(host, exchangeJson(host, 'notices'))
   const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), (...question) =>
     measureOrigin(host, ...question),
   )

@@ -25,7 +25,7 @@ const patterns = [
   'objects/*.json',
   '{tenures.json,chain/role.json}',
   'chain/blocks',
-  '{sites.json,versions.json,registry.bin,usage.sqlite,round-trips.json}',
+  '{sites.json,versions.json,registry.bin,usage.sqlite,round-trips.json,page-notices.json}',
   'allowance.json',
   'inxt-response-cache/*/responses/*',
   '{inxt-response-cache/*/purges.json,blocks/half/response-cache.json}',
