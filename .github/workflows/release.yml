@@ -1,4 +1,4 @@
-# Builds the files of a release for a tag such as v0.10.0, and attaches them to a draft once all tests pass.
+# Builds the files of a release for a tag such as v0.11.0, and attaches them to a draft once all tests pass.
 name: release
 on:
   push:

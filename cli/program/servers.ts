@@ -226,7 +226,7 @@ export function addEdge(program: Command): void {
     .option('--yes', 'continue without a prompt, unless something would be lost', false)
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
-  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.10.1-linux-x64.tar.gz')
+  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.11.1-linux-x64.tar.gz')
     .description('switch the service to a release, save its data, and roll back if it is not healthy')
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
     .option(

@@ -1,6 +1,6 @@
 namespace: inxt
 name: network
-version: 0.10.0
+version: 0.11.0
 readme: README.md
 authors:
   - INXT

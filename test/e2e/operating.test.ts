@@ -249,7 +249,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       `table inet filter {\nchain input {\ntype filter hook input priority 0; policy drop;\n${rules}\n}\n}\n`,
     )
     await run(host, 'nft -f firewall')
-    const name = 'inxt-0.10.0-linux-x64'
+    const name = 'inxt-0.11.0-linux-x64'
     await mkdir(join(home(host), name, 'bin'), { recursive: true })
     await writeFile(join(home(host), name, 'bin/inxt'), program)
     await chmod(join(home(host), name, 'bin/inxt'), 0o755)

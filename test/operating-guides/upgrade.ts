@@ -35,7 +35,7 @@ await machine.run('mkdir mysite; echo Hello >mysite/index.html; inxt publish ./m
 const server = { address, run: (line: string) => machine.attempt(line, { timeoutMs: 900_000 }) }
 const visit = `curl -sk --connect-to ::${address}: https://mysite.cdn.example.org/`
 for (const step of await stepsIn('upgrade.md', 'Upgrade a server'))
-  await follow(server, step, { before: 'sudo() { "$@"; };', replaced: { '0.10.1': next } })
+  await follow(server, step, { before: 'sudo() { "$@"; };', replaced: { '0.11.0': next } })
 assert.equal(await machine.run(visit), 'Hello\n')
 for (const line of await commandsIn('installation.md', 'Go back'))
   if (!line.includes('runtime')) await machine.run(line.replace(/^sudo /, ''))

@@ -32,7 +32,7 @@ describe('under systemd', () => {
     for (const line of lines) {
       const command = line
         .replaceAll('sudo ', '')
-        .replaceAll('inxt-0.10.0-linux-x64', releaseName(process.arch))
+        .replaceAll('inxt-0.11.0-linux-x64', releaseName(process.arch))
         .replace('$(npm root -g)', '/opt/inxt/current/node_modules')
         .replace('203.0.113.7', address)
       await machine.run(command)
