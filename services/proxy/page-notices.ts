@@ -5,7 +5,7 @@
 // waits for it.
 
 import * as v from 'valibot'
-import { withoutFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../base/schema.ts'
 import { type PageNotice, pageNotice } from '../../edge/cache/page-notices.ts'
@@ -47,7 +47,7 @@ export class PageNotices {
   readonly #clients = new RateLimiter(clientRate)
   /** An edge has a queue only while `#deliver` runs for it. The keys merge equal notices. */
   readonly #queues = new Map<PeerId, Map<string, SiteNotice>>()
-  #apply: (label: string, notice: PageNotice) => void = () => {}
+  #apply: ((label: string, notice: PageNotice) => void) | undefined
   #isStopped = false
   /** Whether the queues have changed since they were saved. */
   #isUnsaved = false
@@ -80,6 +80,8 @@ export class PageNotices {
   private constructor(host: Host, openExchange: OpenExchange) {
     this.#host = host
     this.#ask = openExchange({ question, answer }, ({ notices }, from) => {
+      // The sender repeats them once the saved cache is open.
+      if (this.#apply === undefined) throw new Fault('net/unreachable', 'this edge is still starting')
       for (const notice of notices)
         if (this.#edgesOf(notice.site).includes(from)) this.#apply(notice.site, notice)
       return {}
@@ -111,16 +113,23 @@ export class PageNotices {
     this.#deliver(peer, queue).catch(err => log.error({ err }, 'sending notices failed because of a bug'))
   }
 
+  /** Takes the shortest first, so that long addresses displace no usual ones. Visitors are saved only as numbers. */
   #withdrawals(): Waiting[] {
+    const all = [...this.#queues].flatMap(([peer, queue]) =>
+      [...queue].map(([{ length }, notice]) => ({ peer, notice, length })),
+    )
+    const clients = new Map<string, string>()
     const waiting: Waiting[] = []
     let characters = 0
-    for (const [peer, queue] of this.#queues)
-      for (const [id, notice] of queue) {
-        if (notice.kind === 'changed') continue
-        characters += id.length
-        if (characters > savedCharactersMax) return waiting
-        waiting.push({ peer, notice })
-      }
+    for (const { peer, notice, length } of all.sort((a, b) => a.length - b.length)) {
+      if (notice.kind === 'changed') continue
+      characters += length
+      if (characters > savedCharactersMax) break
+      waiting.push({
+        peer,
+        notice: { ...notice, client: clients.getOrInsert(notice.client, `${clients.size}`) },
+      })
+    }
     return waiting
   }
 
