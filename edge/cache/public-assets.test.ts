@@ -203,6 +203,16 @@ test('private pictures cost at most four refusals in ten minutes, and public one
   assert.equal(refusals(), 4)
 })
 
+test('a protected folder of uploads leaves those beside it cached', async () => {
+  const { visit, statuses } = fileServer(({ target }, user) =>
+    user === undefined && target.includes('/private/') ? 401 : picture('photo'),
+  )
+  for (const name of ['private/a', 'private/b', '2027/01/c'])
+    await visit(`/site/uploads/${name}`, session('a'))
+  assert.equal((await visit('/site/uploads/2027/01/c', session('b'))).isHit, true)
+  assert.equal(statuses().filter(status => status === 401).length, 1)
+})
+
 test('what may be a personal link is requested by the edge only after a second user has got it', async () => {
   const links: Record<string, Field[]> = {
     '/once/abc.zip': [week, typed('application/zip')],

@@ -23,7 +23,7 @@ export interface Probe {
   readonly arrived?: Promise<void>
 }
 
-/** For the whole origin, a first path segment, and a second one. The time counts from the last refusal. */
+/** For the whole origin, a top folder, and the file's own folder. The time counts from the last refusal. */
 const limits = [
   { refusalsMax: 4, ms: 600_000 },
   { refusalsMax: 2, ms: 3_600_000 },
@@ -80,9 +80,11 @@ export class StrangerRequests {
 
   #countsOf(target: string) {
     const { health, hints, now } = this.#options
-    const segments = target.split('?', 1)[0]!.split('/', limits.length)
+    const segments = target.split('?', 1)[0]!.split('/').slice(1)
+    // A file directly in a top folder closes only itself.
+    const lengths = [0, 1, Math.max(2, segments.length - 1)]
     return limits.map((limit, depth) => {
-      const folder = segments.slice(1, depth + 1).join('/')
+      const folder = segments.slice(0, lengths[depth]).join('/')
       const name = `refused ${depth} ${folder.slice(0, folderCharactersMax)}`
       const notes = depth === 0 ? health : hints
       return { ...limit, notes, name, refusals: notes.get(`${name} until`) > now() ? notes.get(name) : 0 }
