@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { type TestContext, test } from 'node:test'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import type { PublishRequest } from './publish.ts'
-import { requestPages } from './request-pages.ts'
+import { pageWarnings, requestPages } from './request-pages.ts'
 
 const file = new URL('../../test/releases/0.10.0/responses.json', import.meta.url)
 const status = JSON.stringify(JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status'])
@@ -39,4 +39,17 @@ test('the start page of a live function is requested at the nearest edge, which 
 test('that of a static site or a preview is requested at an edge that stores it', async t => {
   assert.equal(await visitedEdge(t, live), far)
   assert.equal(await visitedEdge(t, { serverCode: {} }), far)
+})
+
+test('a start page that fails is a warning, unless its Worker has no public route', () => {
+  const pages = [
+    { status: 302, about: '/en/' },
+    { status: 404, about: '', isUnrouted: true },
+    { status: 500, about: 'a function threw an error' },
+    { status: null, about: '' },
+  ] as const
+  assert.deepEqual(
+    pages.map(startPage => pageWarnings({ startPage })),
+    [[], [], ['the start page answers 500: a function threw an error'], ['the start page does not answer']],
+  )
 })

@@ -1,6 +1,7 @@
 // Requests the start page of a new version as a visitor does.
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
+import { printableLines } from '../../base/text/printable-text.ts'
 import type { CheckResult } from '../checks/check-result.ts'
 import { type FrontFault, findFrontFault, hasNoFront } from '../checks/front-fault.ts'
 import { checkFunctionRuntime } from '../checks/function-runtime.ts'
@@ -33,6 +34,15 @@ export async function requestPages({ network }: PublishRequest, version: Version
   const noRuntime = serverCode && (await findNoRuntime(network.edges, edge))
   const guardedPage = serverCode?.guardedPath === '/' && { path: '/', ...startPage }
   return { startPage, ...(guardedPage && { guardedPage }), ...(noRuntime && { noRuntime }) }
+}
+
+/** Returns what the publisher must know about these pages. */
+export function pageWarnings({ startPage: page, noRuntime }: RequestedPages): string[] {
+  const warnings = noRuntime ? [`${noRuntime.what}\n  ${noRuntime.hint}`] : []
+  if (page === undefined || page.isUnrouted || (page.status !== null && page.status < 400)) return warnings
+  const what = page.status === null ? 'does not answer' : `answers ${page.status}`
+  const about = printableLines(page.about).trim()
+  return [...warnings, `the start page ${what}${about && `: ${about}`}`]
 }
 
 /**

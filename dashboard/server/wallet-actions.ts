@@ -10,6 +10,7 @@ import { siteLabel } from '../../client/project/read-project.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
+import { pageWarnings, requestPages, servingAddresses } from '../../client/publish/request-pages.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
@@ -26,27 +27,35 @@ export const actions: Readonly<Record<string, Action>> = {
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
       const liveBeforeBuild = textOf(fields.comparedWith) || undefined
-      const { root, urls, edges, files, bytes } = await publishFolder({ ...request, liveBeforeBuild }).catch(
-        cause => {
-          if (liveBeforeBuild === undefined || !isFault(cause, 'publish/conflict')) throw cause
-          throw new Fault(cause.code, `${request.name} has changed since this folder was compared with it`, {
-            meaning: 'The folder may lack that change, so it was not made live.',
-            hint: 'Choose "Show changes" again.',
-            cause,
-          })
-        },
-      )
+      const done = await publishFolder({ ...request, liveBeforeBuild }).catch(cause => {
+        if (liveBeforeBuild === undefined || !isFault(cause, 'publish/conflict')) throw cause
+        throw new Fault(cause.code, `${request.name} has changed since this folder was compared with it`, {
+          meaning: 'The folder may lack that change, so it was not made live.',
+          hint: 'Choose "Show changes" again.',
+          cause,
+        })
+      })
+      await warnOfPages(request, { ...done, liveAt: servingAddresses(done) })
+      const { root, urls, edges, files, bytes } = done
       return { root, urls: openable(context, readerLinks(urls, key)), files, bytes, edges: edges.length }
     }),
 
   preview: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
       const { urls, cid, expiresAt, ...preview } = await previewFolder(request)
+      await warnOfPages(request, { urls, ...preview })
       const { suffix } = context.network
       await rememberPreview({ suffix, name: preview.name, cid, publishedAt: Date.now() })
       const links = key === undefined ? [preview.url] : readerLinks(urls, key)
       return { url: openable(context, links)[0], cid, expiresAt }
     }),
+}
+
+async function warnOfPages(
+  request: FolderRequest,
+  version: Parameters<typeof requestPages>[1],
+): Promise<void> {
+  for (const text of pageWarnings(await requestPages(request, version))) request.onWarning?.(text)
 }
 
 /** The first address is the one that opens in the visitor's browser. */

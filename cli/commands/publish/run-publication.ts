@@ -16,6 +16,7 @@ import {
 } from '../../../client/publish/prepared-site.ts'
 import type { Publication } from '../../../client/publish/publish.ts'
 import {
+  pageWarnings,
   type RequestedPages,
   requestPages,
   servingAddresses,
@@ -182,19 +183,17 @@ export class PublishCommand {
     else if (this.#options.verbose) printNote(this.#terminal, text)
   }
 
-  #printPages({ startPage: page, guardedPage, noRuntime }: RequestedPages, name: string): void {
+  #printPages(pages: RequestedPages, name: string): void {
+    const { startPage: page, guardedPage } = pages
     const { line } = this.#terminal
-    if (noRuntime) warnOn(this.#terminal, `${noRuntime.what}\n  ${noRuntime.hint}`)
+    for (const text of pageWarnings(pages)) warnOn(this.#terminal, text)
     if (guardedPage?.status === 200) {
       const what = `a function runs before ${guardedPage.path}, and answers visitors without credentials with 200`
       printNote(this.#terminal, what)
     }
     if (page === undefined || page.isUnrouted) return
-    const about = printableLines(page.about).trim()
-    if (page.status === null || page.status >= 400) {
-      const what = page.status === null ? 'does not answer' : `answers ${page.status}`
-      warnOn(this.#terminal, `the start page ${what}${about && `: ${about}`}`)
-    } else if (this.#options.verbose) line(`  start page  ${page.status} ${about}`.trimEnd())
+    if (this.#options.verbose && page.status !== null && page.status < 400)
+      line(`  start page  ${page.status} ${printableLines(page.about).trim()}`.trimEnd())
     if (page.status !== null && page.status >= 500 && !page.isMaintenance)
       line(`  \`inxt logs ${name}\` shows the errors of functions`)
   }
