@@ -5,7 +5,7 @@ import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { isRevokedDevice, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { isKeptByTeam } from '../../resolver/changes/kept-keys.ts'
-import { keyRecords } from '../../resolver/changes/key-records.ts'
+import { isWithdrawn, keyRecords } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
 import type { Network } from '../network/network-profile.ts'
@@ -26,6 +26,8 @@ export interface Signer {
     /** Whether the holder of the key-signing key was removed, or is a key that is no longer valid. */
     readonly hasLeft?: boolean
     readonly isKeptByTeam?: boolean
+    /** Present while the zone asks its parent to remove the DS record. */
+    readonly isWithdrawn?: true
     readonly endsAtS: number
     readonly ds?: readonly string[]
     /** Tag of the newer key-signing key, while the team replaces one. */
@@ -35,6 +37,9 @@ export interface Signer {
   /** Explanation and advice, as sentences. */
   readonly lines: readonly string[]
 }
+
+const withdrawalText =
+  'The zone asks its parent to remove the DS record. Then turn DNSSEC off again, or sign the zone to keep it.'
 
 /** Returns undefined for an unsigned domain, one that its primary signs, and if the edges do not answer. */
 export function signerOf(
@@ -65,10 +70,19 @@ export function signerOf(
     const keys = keyOctets(signing.keys)
     const ds = dsTextsOf(log.apex, keys)
     const parentDnskey = entryKeyTextsOf(log.apex, keys)
-    const facts = { by: 'edges', account, endsAtS, ds, parentDnskey, isKeptByTeam: isOfTeam } as const
+    const facts = {
+      by: 'edges',
+      account,
+      endsAtS,
+      ds,
+      parentDnskey,
+      isKeptByTeam: isOfTeam,
+      ...(isWithdrawn(signing) && { isWithdrawn: true as const }),
+    } as const
     const linesWith = (keeper: string): string[] => [
       `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
       keeper,
+      ...(facts.isWithdrawn ? [withdrawalText] : []),
       ...ds.map(text => `Its DS record is ${text}`),
       ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
     ]

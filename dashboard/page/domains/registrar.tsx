@@ -118,13 +118,13 @@ function Unsigned({ domain, dnssec, isSigned }: ListedDomain) {
 
 function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['signer']> }) {
   const { domain, dnssec, parent, signer } = props
-  const { by, hasLeft, ds = [], newKeyTag } = signer.facts
+  const { by, hasLeft, isWithdrawn, ds = [], newKeyTag } = signer.facts
   const lines = signer.lines.map(line => (
     <div key={line} class="breaks">
       <Message text={line} />
     </div>
   ))
-  if (by === 'file' || hasLeft) return <div class="notice stack">{lines}</div>
+  if (by === 'file' || hasLeft || isWithdrawn) return <div class="notice stack">{lines}</div>
   const step = dnssec === 'secure' && ds.length > 1 ? rolloverStep : dsSteps[dnssec]
   return (
     <>
