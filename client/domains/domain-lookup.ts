@@ -5,6 +5,7 @@ import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { endpointOf } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
+import { addressText } from '../../base/ip-address.ts'
 import { pairHosts } from '../../base/name-server-pair.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
@@ -54,6 +55,24 @@ function queryOf(edge: RegisteredEdge): Query {
 export async function answersFor(edges: readonly RegisteredEdge[], domain: string): Promise<boolean> {
   const asked = edges.slice(0, askedMax).map(edge => probeZone(queryOf(edge), domain).catch(withoutFault))
   return (await Promise.all(asked)).some(probe => probe?.state === 'served')
+}
+
+/** Returns the addresses of other servers to which the edges' own zone leads the domain, as after an import. */
+export async function otherServersOf(edges: readonly RegisteredEdge[], domain: string): Promise<string[]> {
+  const asked = edges
+    .slice(0, askedMax)
+    .map(edge =>
+      Promise.all(
+        [types.A, types.AAAA].map(async type => (await queryOf(edge)(domain, type)) ?? Promise.reject()),
+      ),
+    )
+  const messages = await Promise.any(asked).catch(() => [])
+  const own = new Set(edges.flatMap(({ addresses }) => addresses))
+  return messages
+    .flatMap(({ answers }) =>
+      answers.flatMap(({ data }) => (data.kind === 'address' ? addressText(data.bytes) : [])),
+    )
+    .filter(address => !own.has(address))
 }
 
 /** Returns the addresses of the name servers that send no answer of any kind to this machine, if it can ask. */

@@ -37,6 +37,8 @@ export interface DomainOverview {
   readonly isServed: boolean
   /** Whether a team has added the domain, so that the edges answer for it without a confirmation. */
   readonly isAdded: boolean
+  /** Addresses in the records of a delegated domain that belong to no edge. */
+  readonly otherServers: readonly string[]
   /** Continues the sentence that begins with the domain. */
   readonly state: string
   /** Name servers to enter at the registrar. */

@@ -5,7 +5,13 @@ import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { currentReader } from '../../base/io/key-proofs.ts'
 import { claimantNames } from '../../client/domains/claimant-names.ts'
-import { answersFor, domainState, requireRoots, securityAt } from '../../client/domains/domain-lookup.ts'
+import {
+  answersFor,
+  domainState,
+  otherServersOf,
+  requireRoots,
+  securityAt,
+} from '../../client/domains/domain-lookup.ts'
 import { ownClaims } from '../../client/domains/held-claim.ts'
 import { hostRecords } from '../../client/domains/host-records.ts'
 import { nameServersToEnter } from '../../client/domains/name-servers.ts'
@@ -155,6 +161,7 @@ export class NetworkAnswers {
       domain,
       isServed,
       isAdded,
+      otherServers: isServed ? await otherServersOf(edges, domain) : [],
       state: resultText(
         result,
         await claimantNames(

@@ -72,6 +72,7 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
   const isActive = answer?.isServed || answer?.isConfirmedByText
   // The name servers may still be those of another provider.
   const activeText = answer?.isConfirmedByText ? 'Confirmed' : 'Active'
+  const isElsewhere = Boolean(answer?.otherServers.length)
   const tools = (
     <>
       <a class="button" href={domainLink(domain)}>
@@ -88,7 +89,8 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
   )
   const note = answer && (
     <>
-      {isActive && <Badge tone="good">{activeText}</Badge>}
+      {isElsewhere && <Badge tone="info">Shows another server</Badge>}
+      {isActive && !isElsewhere && <Badge tone="good">{activeText}</Badge>}
       {!isActive && <Badge tone="info">{answer.isAdded ? 'Not delegated yet' : 'Not connected yet'}</Badge>}{' '}
       {answer.isConfirmedByText ? 'A TXT record at your DNS provider confirms it.' : `It ${answer.state}`}
     </>
@@ -98,6 +100,12 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
       <Problem text={problem} />
       {!answer && !problem && <Loading text="Looking the domain up…" />}
       <Warnings texts={answer?.securityProblem ? [`${domain} ${answer.securityProblem}`] : []} />
+      {isElsewhere && (
+        <p>
+          Its records lead to {answer!.otherServers.join(', ')}. To show {name}, replace them with a SITE
+          record.
+        </p>
+      )}
       {answer && !isActive && <Missing {...answer} />}
     </Card>
   )
