@@ -106,7 +106,7 @@ function Dashboard() {
         </header>
         <main>
           <Problem text={problem} retry={retry} />
-          {network ? <Content page={page} below={below} /> : !problem && <Loading />}
+          {network ? <Content page={page} below={page === wanted ? below : []} /> : !problem && <Loading />}
           <Toasts />
         </main>
       </VisitorContext>

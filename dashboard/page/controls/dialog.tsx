@@ -6,16 +6,18 @@ import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 interface DialogProps {
   readonly title: string
   readonly onClose: () => void
+  /** While true, Escape does not close the dialog, which may be about to show a secret for the only time. */
+  readonly isBusy?: boolean
   /** `close` gives the focus back to the button that opened the dialog. */
   readonly children: (close: () => void) => ComponentChildren
 }
 
-export function Dialog({ title, onClose, children }: DialogProps) {
+export function Dialog({ title, onClose, isBusy, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => dialog.current!.showModal(), [])
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={dialog} aria-labelledby={id} closedby={isBusy ? 'none' : 'closerequest'} onClose={onClose}>
       <h2 id={id}>{title}</h2>
       {children(() => dialog.current?.close())}
     </dialog>

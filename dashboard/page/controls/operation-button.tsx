@@ -131,7 +131,7 @@ function OperationDialog<Name extends OperationName>(
     difference?.length === 0 ||
     (typed !== undefined && values?.['typed'] !== typed)
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog title={title} isBusy={action.isRunning && !question} onClose={onClose}>
       {close => (
         <form ref={form} onInput={edited} onSubmit={submitting(given => submit(given, close))}>
           {outcome ? (
