@@ -12,6 +12,7 @@ const msText = (ms: number | undefined): string => (ms === undefined ? '–' : `
 
 const timeHeads = ['requests', 'median', '95th percentile', 'between edges', 'origin or function']
 const timeNote = "Times to the first byte, without the visitor's round trip. The two parts are averages."
+const errorNote = 'Paths that failed only once are not listed. The request log has them.'
 const serverNote =
   '"Other" is the rest of what the interface sent: other sites, copies of files, uploads, headers, DNS and so on.\n' +
   'Removing a server removes its share of all statistics.'
@@ -34,7 +35,7 @@ export function causeTables(site: SiteStatistics, pathsMax: number): StatisticsT
     ['Response times by edge', ['edge', ...timeHeads], times.edge.map(timeRow)],
     ['Response times by hour', ['hour (UTC)', ...timeHeads], times.hour.slice(-24).map(timeRow), timeNote],
     ['Slow responses', ['slow path', 'total wait'], top(waitedMsByPath, msText)],
-    ['Server errors', ['failing path', '5xx'], top(serverErrorsByPath, numberText)],
+    ['Server errors', ['failing path', '5xx'], top(serverErrorsByPath, numberText), errorNote],
     ['Traffic by path', ['path', 'to visitors'], top(bytesByPath, sizeText)],
     serverTable([site]),
   ]

@@ -50,7 +50,7 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
     undo: edge => `Make ${edge} honest`,
     watch:
       'Watch the others reject its wrong bytes, DNS drop it, and its reputation fall. They exclude it for ten ' +
-      'minutes, even if it becomes honest, or until you restart the devnet.',
+      'minutes, even if it becomes honest or you restart the devnet.',
     condition: 'lying',
     columns: ['DNS', 'Reputation'],
   },

@@ -207,7 +207,7 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
     >
       <p>
         All visitors of {name} get this version. The site's own rules, secrets, stored values and DNS records
-        stay as they are. The version that is live now stays online at its own address.
+        stay as they are. You can return to the version that is live now.
       </p>
       <VersionSource version={version} />
       {live && <Changes before={live} after={cid} />}

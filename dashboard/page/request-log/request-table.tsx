@@ -9,7 +9,7 @@ import { Facts, Table } from '../controls/layout.tsx'
 import { clockText, countText, dayText, msText } from '../format-text.ts'
 import { CountrySource } from '../usage/country-source.tsx'
 
-const heads = ['Time', 'Status', 'Request', 'Cache:optional', 'Duration:number optional', 'Client:optional']
+const heads = ['Time', 'Status', 'Request', 'Cache:optional', 'First byte:number optional', 'Client:optional']
 
 export function RequestTable({
   lines,
@@ -75,7 +75,7 @@ export function RequestFacts({ line }: { readonly line: RequestLogLine }) {
     'Between edges': edgesMs && msText(edgesMs),
     'First byte': msText(line.ms),
     'Last byte': totalMs && msText(totalMs),
-    Size: bytes !== null && sizeText(bytes),
+    'Announced size': bytes !== null && sizeText(bytes),
     'Request id': line.id,
   }
   return (

@@ -58,6 +58,17 @@ async function childrenOf(folder: FileSystemDirectoryEntry): Promise<FileSystemE
   }
 }
 
+/** A browser refuses to read a file that has changed since it was chosen, and reports that as a network error. */
+async function explain(error: unknown, { path, file }: SiteFile): Promise<never> {
+  await file
+    .slice(0, 1)
+    .arrayBuffer()
+    .catch(cause => {
+      throw new Error(`${path} has changed since you chose the folder. Choose the folder again.`, { cause })
+    })
+  throw error
+}
+
 /** Returns the id of the folder. Rejects with the server's error, or that of a file that cannot be read. */
 export async function sendFiles(
   files: readonly SiteFile[],
@@ -69,7 +80,9 @@ export async function sendFiles(
   const work = async (): Promise<void> => {
     for (let next = left.pop(); next !== undefined; next = left.pop()) {
       const query = new URLSearchParams({ folder: id, path: next.path })
-      await request(`/folder?${query}`, { method: 'PUT', body: next.file })
+      await request(`/folder?${query}`, { method: 'PUT', body: next.file }).catch(error =>
+        explain(error, next!),
+      )
       onSent(++sent)
     }
   }

@@ -21,7 +21,7 @@ const backupStates = {
 } as const
 
 const purposes = {
-  webhook: 'Gets a message when a problem begins or ends.',
+  webhook: 'Gets a message when a problem begins or ends, unless it is as brief as a restart.',
   heartbeat: 'Is requested each minute while an edge serves.',
 }
 

@@ -69,7 +69,7 @@ export function SiteFields({
             name="domains"
             value={typedDomains}
             placeholder="example.com"
-            hint="Their DNS records, without a right to any site."
+            hint="Their DNS records, without a right to an existing site. A publisher can still create sites."
           />
         </div>
       )}
