@@ -189,6 +189,11 @@ test('a rule that keeps visitors out covers everything below its path', async t 
     '/admin;x/a',
     '/admin.html',
     '/admin%2Ehtml',
+    '/admin.json',
+    '/Admin.CSV/',
+    '/admin.json.gz',
+    '/admin.',
+    '/admin.php/users',
   ]
   const service = await startOrigin(t, (_, to) => to.writeHead(401).end())
   const effects = [
@@ -200,7 +205,8 @@ test('a rule that keeps visitors out covers everything below its path', async t 
   for (const [effect, status] of effects) {
     const { expect } = await start(t, [{ ...effect, when: { paths: ['/admin'] } }])
     for (const path of below) await expect([path, status])
-    for (const path of ['/', '/administrator', '/admin.css', '/a/admin']) await expect([path, 200])
+    for (const path of ['/', '/administrator', '/admin-help.json', '/my.admin.js', '/a/admin.js'])
+      await expect([path, 200])
   }
   const inFile = await start(t, [], { access: [{ path: '/admin/', passwordSecret: 'USERS' }] })
   for (const path of below) await inFile.expect([path, 401], [path, 200, login])
@@ -210,6 +216,12 @@ test('a rule that keeps visitors out covers everything below its path', async t 
     ['/:language/staff', '/de/staff/a', '/de/a/staff'],
     ['/*/staff', '/a/b/staff/c/d', '/staff/a'],
     ['/a/x*.php', '/a/x/b.php/c/d', '/a/b.php/x'],
+    ['/admin/*', '/admin.json', '/administrator.json'],
+    ['/v1.0/v1', '/v1.0/v1.json', '/v1.1/v1.json'],
+    ['/:language/staff', '/de/staff.json', '/staff.json'],
+    ['/*/staff', '/a/staff.php/mystaff.js', '/a/mystaff.js'],
+    ['/*-draft', '/a/b-draft.json', '/a/b-drafts.json'],
+    ['/*.map', '/a.map.html', '/jquery.map.js'],
   ] as const
   for (const [pattern, closed, open] of cases) {
     const { expect } = await start(t, [{ action: 'block', when: { paths: [pattern] } }])
@@ -226,6 +238,7 @@ test('an exception, an allow rule, a redirect and a limit cover nothing below th
     { action: 'limit', count: 1, periodS: 3600, when: { paths: ['/'] } },
   ])
   await expect(['/admin', 200], ['/admin.html', 200], ['/admin/help', 200], ['/admin/health', 200])
+  await expect(['/admin.json', 200], ['/admin/help.json', 401], ['/old.json', 200])
   await expect(['/admin/a', 401], ['/admin/help/a', 401], ['/admin/health/a', 401])
   await expect(['/old', 302], ['/old/a', 200], ['/', 200], ['/', 429])
   const page = { when: { paths: ['/files'] }, unless: { paths: ['/files/:name/*'] } }

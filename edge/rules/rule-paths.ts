@@ -3,7 +3,8 @@
 // Servers differ in how they read a path: some ignore letter case, decode "%2F", or drop ";parameters". A rule
 // therefore applies if any such reading matches its paths, and an exception counts only if every reading matches it.
 //
-// A rule that keeps visitors out also covers everything below its paths. Exceptions never do.
+// A rule that keeps visitors out also covers everything below its paths, and their extensions: Rails serves /admin as
+// /admin.json too, and PHP serves /admin/users as /admin.php/users. Exceptions never do.
 
 import { literalsMatch, matchPattern, type Pattern, parsePattern, samplePath } from '../sites/path-pattern.ts'
 
@@ -61,11 +62,11 @@ export class RulePaths {
   readonly #isNamed = (segments: Segments): boolean => {
     if (isIn(this.#patterns, segments)) return true
     if (!this.#keepsOut) return false
-    if (this.#patterns.some(pattern => isBelowMatch(pattern, segments))) return true
-    // An origin may serve the page /admin also as /admin.html.
-    if (!segments.at(-1)?.endsWith('.html')) return false
-    const page = segments.with(-1, segments.at(-1)!.slice(0, -'.html'.length))
-    return isIn(this.#patterns, page) && !this.#isExcepted(page)
+    return this.#patterns.some(pattern => {
+      if (isBelowMatch(pattern, segments)) return true
+      const page = withoutExtension(pattern, segments)
+      return page && (isIn([pattern], page) || isBelowMatch(pattern, page)) && !this.#isExcepted(page)
+    })
   }
   readonly #isExcepted = (segments: Segments): boolean => isIn(this.#exceptions, segments)
 }
@@ -102,6 +103,22 @@ function isBelowMatch(pattern: Pattern, segments: Segments): boolean {
             literalsMatch(after, segments, end - after.length),
         )
   return depth >= 0 && depth < segments.length && isIn([pattern], segments.slice(0, depth))
+}
+
+/** Removes the extension that follows the last text of the pattern. Returns undefined if the path has none. */
+function withoutExtension({ before, star, after }: Pattern, segments: Segments): Segments | undefined {
+  // `/admin/*` names /admin too.
+  const endsBeforeStar = star === undefined || (after.length === 0 && star.prefix + star.suffix === '')
+  const last = (endsBeforeStar ? before : after).at(-1)
+  const end = last?.kind === 'literal' ? last.text : (last ?? star)?.suffix
+  if (!end) return undefined
+  // A type of file, as in `/*.map`, must not close `jquery.map.js`.
+  const isType = last?.kind !== 'literal' && end.startsWith('.')
+  const extended = isType ? `${end}.html` : `${end}.`
+  const first = endsBeforeStar ? before.length - 1 : before.length
+  const hasExtension = (segment: string, i: number): boolean => i >= first && segment.includes(extended)
+  if (!segments.some(hasExtension)) return undefined
+  return segments.map((one, i) => (hasExtension(one, i) ? one.slice(0, one.indexOf(extended)) + end : one))
 }
 
 const folded = (text: string): string => text.normalize('NFC').toLowerCase()
