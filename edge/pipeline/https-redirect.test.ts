@@ -78,7 +78,6 @@ test('a request that may have reached a load balancer over HTTPS is not redirect
   const signs: Field[] = [
     ['X-Forwarded-Proto', 'https'],
     ['Forwarded', 'for=192.0.2.9;proto=https'],
-    ['X-Forwarded-For', '192.0.2.9'],
     ['Sec-Fetch-Site', 'none'],
   ]
   for (const field of signs) assert.equal(await visit('/', { fields: [field] }), 200, field[0])
@@ -88,6 +87,7 @@ test('a request that may have reached a load balancer over HTTPS is not redirect
     ['X-Forwarded-Proto', 'http'],
   ]
   assert.equal(await visit('/', { client: balancer, fields: plain }), 'https://shop.example/')
+  assert.equal(await visit('/squid', { fields: plain.slice(0, 1) }), 'https://shop.example/squid')
 })
 
 test('behind an unknown load balancer that adds no field, the redirects end before a client gives up', async t => {

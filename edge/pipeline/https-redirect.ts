@@ -75,9 +75,6 @@ function mayHaveUsedHttps({ client, fields }: IngressRequest, trustedProxies: re
     fieldValue(fields, 'x-forwarded-proto') ??
     /proto="?(\w+)/i.exec(fieldValue(fields, 'forwarded') ?? '')?.[1]
   if (scheme !== undefined) return /https|wss/i.test(scheme)
-  return (
-    hasField(fields, 'x-forwarded-for') ||
-    hasField(fields, 'x-real-ip') ||
-    isInNetworks(client, trustedProxies)
-  )
+  // X-Forwarded-For is no sign: a visitor's own proxy, such as Squid, adds it too.
+  return isInNetworks(client, trustedProxies)
 }
