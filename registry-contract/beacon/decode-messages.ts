@@ -3,7 +3,7 @@
 // Each fork has its own types. The slot of a message decides which fork applies, not the version that the server
 // states. The types are Lodestar's (`@lodestar/types`): SSZ containers that also read the JSON of the Beacon API. The
 // result is serialised and read again, which checks all lengths and ranges. The oldest supported fork is Electra of
-// May 2025, since a checkpoint must be younger than two weeks. Consensus specifications, light-client/sync-protocol
+// May 2025, since a checkpoint must be younger than a week. Consensus specifications, light-client/sync-protocol
 // of altair, capella, electra and gloas.
 
 import type { BeaconConfig } from '@lodestar/config'

@@ -56,12 +56,12 @@ describe('finality', () => {
     assert.deepEqual(warned, [])
   })
 
-  test('a checkpoint older than two weeks causes a warning', async () => {
-    const late = start + 32 + (15 * 86_400_000) / config.SLOT_DURATION_MS
+  test('a checkpoint older than a week causes a warning', async () => {
+    const late = start + 32 + (8 * 86_400_000) / config.SLOT_DURATION_MS
     const { finality, warned } = follow([endpoint('a', late, { updates: async () => [] })])
     await finality.finalHash(msAt(late))
     const says =
-      'the checkpoint is 15 days old: set chain.checkpoint to a newer one from a source that you trust'
+      'the checkpoint is 8 days old: set chain.checkpoint to a newer one from a source that you trust'
     assert.equal(warned[0], `a: ${says}`)
   })
 

@@ -24,7 +24,7 @@ export interface BeaconEndpoint {
 
 export interface FinalityOptions {
   readonly network: BeaconNetwork
-  /** Trust anchor: root of a beacon block from the last two weeks, as 0x and 64 digits. */
+  /** Trust anchor: root of a beacon block from the last week, as 0x and 64 digits. */
   readonly checkpoint: string
   readonly endpoints: readonly BeaconEndpoint[]
   readonly onWarning?: HeaderWarning

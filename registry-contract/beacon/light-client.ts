@@ -69,7 +69,7 @@ function requireSigned(config: BeaconConfig, update: Update, committee: Committe
 }
 
 /**
- * `trustedRoot` is the root of a beacon block from a trusted source, not older than two weeks: after that its
+ * `trustedRoot` is the root of a beacon block from a trusted source, not older than a week: after that its
  * validators may have left, and can sign another history without a loss. Fault `proof/invalid`.
  */
 export function createLightClient(
