@@ -1,4 +1,4 @@
-// Finds ignored files that a build has copied into its output, such as `static/backup.sql` with Hugo.
+// Finds ignored files that a build has copied into its output, such as `static/club.sql` with Hugo.
 //
 // Builds also generate ignored files beside their sources. So what this build wrote, and what the pages use, is public.
 

@@ -30,7 +30,7 @@ async function flawsOf(folder: string, options: CopyOptions = {}): Promise<strin
 }
 
 const empty = (paths: string): Files => Object.fromEntries(paths.split(' ').map(path => [path, '']))
-const club = { '.gitignore': '*.sql\nprivate/', ...empty('index.html backup.sql private/a.csv') }
+const club = { '.gitignore': '*.sql\nprivate/', ...empty('index.html club.sql private/a.csv') }
 const bundled = {
   '.gitignore': 'js/',
   'index.html': '<script src="js/app.js">',
@@ -39,17 +39,17 @@ const bundled = {
 
 test('files that git ignores are found', async t => {
   const rows: [Files, string, folder?: string][] = [
-    [club, 'backup.sql,private/'],
-    [{ ...club, 'README.md': 'Restore "backup.sql"', 'dump.js': '"backup.sql"' }, 'backup.sql,private/'],
+    [club, 'club.sql,private/'],
+    [{ ...club, 'README.md': 'Restore "club.sql"', 'dump.js': '"club.sql"' }, 'club.sql,private/'],
     [
       { ...club, 'index.html': '<img src=private/a.png>', ...empty('private/a.png private/b.png') },
-      'backup.sql,private/a.csv,private/b.png',
+      'club.sql,private/a.csv,private/b.png',
     ],
     [{ '.gitignore': '*.sql', 'index.html': '', ' é\n.sql': '' }, ' é\n.sql'],
     [{ '.gitignore': '*.sql', ...empty('www/index.html www/a.sql') }, 'a.sql', 'www'],
     [{ 'a/.gitignore': 'draft.html', ...empty('index.html a/draft.html') }, 'a/draft.html'],
     [{ '.gitignore': '*.html\n*.sql', ...empty('index.md index.html a.sql') }, 'a.sql'],
-    [{ ...club, 'index.html': '<form action="private/a.csv">--file=backup.sql' }, 'backup.sql,private/'],
+    [{ ...club, 'index.html': '<form action="private/a.csv">--file=club.sql' }, 'club.sql,private/'],
     [{ ...bundled, 'js/users.csv': '' }, 'js/users.csv'],
   ]
   for (const [files, expected, folder = ''] of rows)
@@ -60,17 +60,17 @@ test('they are found before the first commit, in a new folder, and behind a link
   const folder = folderWith(t, { ...club, ...empty('new/a.html new/a.sql'), '.inxtignore': 'private/' })
   gitIn(folder, ['init'])
   symlinkSync('private/a.csv', join(folder, 'link.csv'))
-  assert.equal(await flawsOf(folder), 'backup.sql,link.csv,new/a.sql')
+  assert.equal(await flawsOf(folder), 'club.sql,link.csv,new/a.sql')
 })
 
 test('they are found in a folder without tracked pages, unless a build wrote all of it', async t => {
   t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: folderWith(t, {}) })
   const folder = folderWith(t, { '.gitignore': '*.sql', ...empty('papers/a.pdf papers/a.sql') }, commit)
-  write(folder, empty('new/index.html new/backup.sql'))
+  write(folder, empty('new/index.html new/club.sql'))
   assert.equal(await flawsOf(join(folder, 'papers')), 'a.sql')
-  assert.equal(await flawsOf(join(folder, 'new')), 'backup.sql')
+  assert.equal(await flawsOf(join(folder, 'new')), 'club.sql')
   await writeBuildRecord(join(folder, 'new'), {
-    files: ['index.html', 'backup.sql'].map(path => ({ path, stamp: '' })),
+    files: ['index.html', 'club.sql'].map(path => ({ path, stamp: '' })),
   })
   assert.equal(await flawsOf(join(folder, 'new')), '')
 })
@@ -160,8 +160,8 @@ test('what a submodule ignores is found', async t => {
   const folder = folderWith(t, empty('index.html'), commit)
   gitIn(folder, ['-c', 'protocol.file.allow=always', 'submodule', 'add', wiki, 'our wiki'])
   assert.equal(await flawsOf(folder), '')
-  write(folder, { 'our wiki/backup.sql': '' })
-  assert.equal(await flawsOf(folder), 'our wiki/backup.sql')
+  write(folder, { 'our wiki/club.sql': '' })
+  assert.equal(await flawsOf(folder), 'our wiki/club.sql')
 })
 
 test('an ignored file behind a middleware counts as live until it changes', async t => {
@@ -208,20 +208,20 @@ test('the results of a build are no private files', async t => {
 test('tracked, included and excluded files pass, and so does a folder without git', async t => {
   assert.equal(await flawsOf(folderWith(t, club)), '')
   const folder = folderWith(t, club, commit)
-  gitIn(folder, ['add', '--force', 'backup.sql'])
+  gitIn(folder, ['add', '--force', 'club.sql'])
   assert.equal(await flawsOf(folder, { include: ['private'] }), '')
   assert.equal(await flawsOf(folder, { ignore: ['private'] }), '')
 })
 
 test('a failure of git stops, and .gitignore decides for a folder that was sent to the dashboard', async t => {
   await assert.rejects(flawsOf(folderWith(t, { ...club, '.git': 'damaged' })), /git cannot read/)
-  assert.equal(await flawsOf(folderWith(t, club), { isConfined: true }), 'backup.sql,private/')
+  assert.equal(await flawsOf(folderWith(t, club), { isConfined: true }), 'club.sql,private/')
 })
 
 test('git runs no program that the repository names', async t => {
   const folder = folderWith(t, club, commit)
   gitIn(folder, ['config', 'core.fsmonitor', 'touch ran; false'])
-  assert.equal(await flawsOf(folder), 'backup.sql,private/')
+  assert.equal(await flawsOf(folder), 'club.sql,private/')
   assert.ok(!existsSync(join(folder, 'ran')))
 })
 

@@ -67,6 +67,10 @@ const secretNames = new RegExp(
     '^id_(rsa|dsa|ecdsa|ed25519)(_sk)?$',
     String.raw`\.(p12|pfx|jks|keystore|ppk|kdbx)$`,
     '^utc--.*--[0-9a-f]{40}$',
+    String.raw`^env\.(local|dev|development|staging|prod|production)$`,
+    String.raw`\.(tfstate((\.\d+)?\.backup)?|tfvars(\.json)?)$`,
+    String.raw`^wp-config\.php(~|\.(bak|old|orig|save))?$`,
+    String.raw`^(backup|dump)\.(sql|rdb)$`,
   ].join('|'),
   'i',
 )
@@ -79,6 +83,20 @@ const keyFileBytesMax = 64 * 1024
 /** Matches PEM and OpenPGP keys, BIND keys, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
+const packedDump = /\.(sql\.(gz|bz2|xz|zst|zip)|(pg)?dump)$/i
+/** Nobody writes a larger file by hand. */
+const handwrittenBytesMax = 1024 * 1024
+const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
+
+/** A schema has no rows, and a page that a crawler has saved as `index.php` has no code. */
+function hasSecretContent({ target, sizeBytes, source }: Candidate): boolean {
+  const has = (mark: RegExp): boolean => mark.test(fileText(readFileSync(source)))
+  if (/\.sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
+  if (/\.php$/i.test(target)) return sizeBytes <= handwrittenBytesMax && has(/<\?php\s/i)
+  if (packedDump.test(target)) return true
+  return sizeBytes <= keyFileBytesMax && mayBePrivateKey.test(target) && has(privateKeyMark)
+}
+
 /** Checks the target too: a link with a harmless name would publish a secret otherwise. */
 function createSecretCheck(): (candidate: Candidate) => boolean {
   /** Files come folder by folder, so the names of the folders are tested once for all of their files. */
@@ -88,12 +106,12 @@ function createSecretCheck(): (candidate: Candidate) => boolean {
       last = { folder, isSecret: folder.split('/').some(name => secretNames.test(name)) }
     return last.isSecret
   }
-  return ({ path, target, isFolder, sizeBytes, source }) => {
+  return candidate => {
+    const { path, target, isFolder } = candidate
     const name = nameOf(target)
     if (secretNames.test(name) || isInSecretFolder(target.slice(0, target.length - name.length))) return true
     if (path !== target && secretNames.test(nameOf(path))) return true
-    if (isFolder || sizeBytes > keyFileBytesMax || !mayBePrivateKey.test(target)) return false
-    return privateKeyMark.test(readFileSync(source, 'latin1'))
+    return !isFolder && hasSecretContent(candidate)
   }
 }
 

@@ -47,6 +47,15 @@ const secrets = [
   'wallet.jks',
   '.dev.vars',
   '.git-credentials',
+  'env.local',
+  'terraform.tfstate',
+  'infra/terraform.tfstate.backup',
+  'prod.tfvars',
+  'wp-config.php',
+  'wp-config.php.bak',
+  'backup.sql',
+  'shop.sql.gz',
+  'shop.dump',
 ]
 const secretFolders = ['.git/', '.ssh/', '.aws/', 'sub/.git/', '.inxt/', '.inxt-aside/']
 
@@ -101,6 +110,28 @@ describe('the files of a site', () => {
       ])
       assert.deepEqual(reasons, Object.fromEntries(expected.map(path => [path, 'secret'])))
     }
+  })
+
+  test('SQL with rows and PHP code are left out, but a schema and pages about them are not', async () => {
+    const withheld = {
+      'config.php': '<?php\n$password = "a";',
+      'large.sql': '-- a long schema\n'.repeat(70_000),
+      'mysql.sql': '-- MySQL dump\r\nINSERT INTO `users` VALUES (1);',
+      'postgres.SQL': 'CREATE TABLE users (id int);\nCOPY public.users (id) FROM stdin;\n1\n',
+    }
+    const published = {
+      'env.js': '',
+      'index.php': '<!doctype html>&lt;?php',
+      'schema.sql': 'CREATE TABLE users (id int); -- then INSERT INTO it',
+      'terraform.tfstate.html': '',
+      'wp-config.php.html': '',
+    }
+    const top = await folder([], { ...withheld, ...published })
+    await writeFile(join(top, 'powershell.sql'), '\ufeffINSERT INTO users VALUES (1);', 'utf16le')
+    const { files, reasons } = await scan(top)
+    assert.deepEqual(files, Object.keys(published))
+    assert.deepEqual(Object.keys(reasons), [...Object.keys(withheld), 'powershell.sql'])
+    assert.ok((await scan(top, { include: ['mysql.sql'] })).files.includes('mysql.sql'))
   })
 
   test('a file is published if it is named, also in a folder that is left out', async () => {

@@ -586,16 +586,16 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('asks before it publishes a file that git ignores', async () => {
     const site = join(folder, 'club')
     await mkdir(site)
-    const files = { 'index.html': 'Club', '.gitignore': '*.sql', 'backup.sql': 'members' }
+    const files = { 'index.html': 'Club', '.gitignore': '*.sql', 'club.sql': 'members' }
     for (const [name, text] of Object.entries(files)) await writeFile(join(site, name), text)
     await visit(owner, 'sites/_new')
     await owner.getByLabel('Name of the site').fill('club')
     await owner.locator('input[type=file]').setInputFiles(site)
     await click('Show changes')
-    await owner.getByText('git ignores: backup.sql').waitFor()
+    await owner.getByText('git ignores: club.sql').waitFor()
     for (const answer of ['Cancel', 'Yes, continue']) {
       await click('Publish')
-      await owner.locator('.question').getByText('git ignores: backup.sql').waitFor()
+      await owner.locator('.question').getByText('git ignores: club.sql').waitFor()
       assert.notEqual(await textAt('club'), 'Club')
       await click(answer)
     }

@@ -51,7 +51,7 @@ export async function followPublishingGuides({ home, edge, run }: Publisher): Pr
   await follow('publishing/ci.md', 'JSON')
   await follow('publishing.md', 'Encrypted sites')
 
-  commit(join(home, 'club'), { 'index.html': 'club', '.gitignore': '*.sql', 'backup.sql': 'members' })
+  commit(join(home, 'club'), { 'index.html': 'club', '.gitignore': '*.sql', 'club.sql': 'members' })
   await follow('publishing/checks.md', 'Git says what is private', 'club')
   await follow('publishing/ci.md', 'A workflow for GitHub or GitLab', 'club')
 }
