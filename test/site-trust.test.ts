@@ -95,6 +95,20 @@ test('a new network trusts nobody until the owner signs, and never an edge that 
   assert.deepEqual(network.errors, [])
 })
 
+test('a list from the future can be replaced, and none can take the last time', async () => {
+  const { network, start, sign } = setUp()
+  const [first, second] = [await start(1), await start(2)]
+  network.owners.set('shop', owner)
+  const nextYear = network.clock.now() + 365 * 86_400_000
+  await first.trust.replace('shop', sign([1, 2], ownerKey, nextYear))
+  await second.send(sign([1], ownerKey, nextYear + 1))
+  const last = sign([2], ownerKey, 8.64e15)
+  await assert.rejects(second.trust.replace('shop', last), /somebody else/)
+  for (const list of [last, sign([2], ownerKey, 0)])
+    await assert.rejects(second.send(list), { code: 'input/invalid' })
+  assert.deepEqual([first.trusted(), second.trusted()], ['1', '1'])
+})
+
 test('an older site trusts the edges of the first upgrade, at every edge', async () => {
   const { network, register, start, until, numbersOf } = setUp()
   network.owners.set('shop', owner)

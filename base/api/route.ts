@@ -32,7 +32,7 @@ export type GrantAction =
 type Access =
   | { readonly caller: OpenCaller | 'member' | 'account' | 'partner'; readonly action?: undefined }
   | { readonly caller: 'publisher'; readonly action: GrantAction }
-  | { readonly caller: 'signer'; readonly action: 'secrets' | 'manage' }
+  | { readonly caller: 'signer'; readonly action: 'secrets' | 'trust' | 'manage' }
   | { readonly caller: 'purger'; readonly action: 'purge' }
   | { readonly caller: 'pinner'; readonly action: 'pin' }
 

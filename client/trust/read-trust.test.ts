@@ -46,3 +46,11 @@ test('an edge that denies a list cannot make a script sign a new one', () => {
 test('a removed edge cannot bring back an earlier list after the signer of the next one has left', () => {
   assert.throws(() => trustIn([first, ofFormer, ofFormer], 'shop', 'test', rights), /the edges disagree/)
 })
+
+test('the list that ends a disagreement replaces all others, also one from the future', () => {
+  const nextYear = Date.now() + 365 * 86_400_000
+  const answers = [signed('xy', nextYear, otherKey), signed('z', 8e15, otherKey), ofFormer]
+  assert.throws(() => trustIn(answers, 'shop', 'test', rights), {
+    replaced: { keys: [...'xyz'], at: nextYear },
+  })
+})

@@ -5,6 +5,7 @@ import { UnknownRouteFault } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Scope } from '../../registry-contract/signed/access-rules.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -18,6 +19,20 @@ export interface Trust {
   readonly keys: readonly string[]
   /** When the list was signed, in ms since the epoch. Undefined for the edges that an older site has inherited. */
   readonly at: number | undefined
+}
+
+export class DisputedTrustFault extends Fault {
+  /** What a new list replaces: the edges of all lists, and their latest time. */
+  readonly replaced: Trust
+
+  constructor(name: string, lists: readonly TrustList[]) {
+    super('edge/failed', `the edges disagree about which of them ${name} trusts`, {
+      meaning: 'Some have a list whose signer does not have the right to it today.',
+      hint: `Sign the list again: inxt trust ${name} --edges LIST`,
+    })
+    const times = lists.map(({ at }) => at).filter(at => isPlausibleTime(at, Date.now()))
+    this.replaced = { keys: [...new Set(lists.flatMap(({ edges }) => edges))], at: Math.max(0, ...times) }
+  }
 }
 
 type Answer = ResponseOf<typeof trustApi.read>
@@ -38,7 +53,7 @@ export async function readTrust(
   const answers: Answer[] = []
   let unknown: Fault | undefined
   const hasProof = ({ list }: Answer): boolean =>
-    list !== undefined && isSigned(list, name, network) && rights.refusal(list.by, 'secrets') === undefined
+    list !== undefined && isSigned(list, name, network) && rights.refusal(list.by, 'trust') === undefined
   await withGrace(
     edges.slice(0, askedMax),
     // Otherwise the nearest edge could decide alone, by answering first.
@@ -75,7 +90,7 @@ export function trustIn(
   scopes: readonly Scope[] = [],
 ): Trust | undefined {
   const isProven = (list: TrustList): boolean =>
-    refusal(list.by, 'secrets', scopes) === undefined ||
+    refusal(list.by, 'trust', scopes) === undefined ||
     answers.every(other => other.list?.signature === list.signature)
   const lists = answers
     .flatMap(({ list }) => list ?? [])
@@ -87,11 +102,7 @@ export function trustIn(
   const isOutvoted = latest && lists.some(one => one.at > latest.at && holdersOf(one) > holdersOf(latest))
   if (latest !== undefined && !isOutvoted) return { keys: latest.edges, at: latest.at }
   // Taken for a site without a list, it would get all of today's edges from the next script with `--edges all`.
-  if (lists.length > 0)
-    throw new Fault('edge/failed', `the edges disagree about which of them ${name} trusts`, {
-      meaning: 'Some have a list whose signer does not have the right to it today.',
-      hint: `Sign the list again: inxt trust ${name} --edges LIST`,
-    })
+  if (lists.length > 0) throw new DisputedTrustFault(name, lists)
   const keys = answers[0]?.inherited?.filter(key =>
     answers.every(({ inherited }) => inherited?.includes(key)),
   )

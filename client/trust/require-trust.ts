@@ -79,7 +79,7 @@ export async function trustedKeys(
 export async function requireChooser(chain: OpenChain, name: string): Promise<void> {
   const [rights, { address }] = await Promise.all([readRights(chain, name), chain.openWallet()])
   if (rights.isFree) return
-  const refusal = rights.refusal(address, 'secrets', await scopesOf(chain, name, address))
+  const refusal = rights.refusal(address, 'trust', await scopesOf(chain, name, address))
   if (refusal === undefined) return
   throw new Fault('access/denied', `the trusted edges of ${name} cannot be chosen: ${refusal}`, {
     meaning: 'Nothing was changed.',

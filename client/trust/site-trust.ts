@@ -1,6 +1,6 @@
 // Shows and replaces the trusted edges of a site of an open network.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readRights } from '../access/rights.ts'
@@ -11,7 +11,7 @@ import type { SiteRequest } from '../operations/site-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { chooseEdges, type TrustChoice } from './choose-edges.ts'
 import { requireSignersKept } from './keep-signers.ts'
-import { readTrust } from './read-trust.ts'
+import { DisputedTrustFault, readTrust } from './read-trust.ts'
 import { requireChooser } from './require-trust.ts'
 import { storeTrust } from './store-trust.ts'
 
@@ -46,8 +46,8 @@ export async function trustedEdges(request: TrustedEdgesRequest): Promise<Truste
     })
   const before = await readTrust(chain, request.network.edges, name).catch(error => {
     // A new list ends a disagreement of the edges.
-    if (request.edges === undefined || !isFault(error, 'edge/failed')) throw error
-    return undefined
+    if (request.edges === undefined || !(error instanceof DisputedTrustFault)) throw error
+    return error.replaced
   })
   let keys = before?.keys ?? []
   if (request.edges !== undefined) {

@@ -15,6 +15,7 @@ export const actionTexts = {
   statistics: 'read the statistics of',
   secretNames: 'list the secrets of',
   secrets: 'change the secrets of',
+  trust: 'choose the trusted edges of',
   values: 'use the stored values of',
   command: 'run commands in',
   purge: 'purge',
@@ -23,7 +24,7 @@ export const actionTexts = {
   dns: 'change the DNS records of',
   manage: 'change the keys and settings of',
   administer: 'administer',
-} as const satisfies Record<KeyScope | 'secretNames' | 'manage' | 'administer', string>
+} as const satisfies Record<KeyScope | 'secretNames' | 'trust' | 'manage' | 'administer', string>
 export type Action = keyof typeof actionTexts
 export const actions = Object.keys(actionTexts) as readonly Action[]
 
@@ -216,8 +217,11 @@ function personalRefusal(team: Rights, key: string, action: Action, target: Targ
   return team.isRemoved(owner) ? `the owner of ${target.label} was removed` : scopeRefusal(action, target)
 }
 
+const scopeOf = <A extends Action>(action: A) =>
+  action === 'secretNames' || action === 'trust' ? 'secrets' : (action as Exclude<A, 'secretNames' | 'trust'>)
+
 function scopeRefusal(action: Action, { label, delegateScopes = [] }: Target): string | undefined {
-  const scope = action === 'secretNames' ? 'secrets' : action
+  const scope = scopeOf(action)
   const isScope = action !== 'secrets' && delegateScopes.some(one => one === scope)
   if (isScope || deployKeyActions.includes(action)) return undefined
   if (['secrets', 'dns', 'manage', 'administer'].includes(action))
@@ -233,7 +237,7 @@ function rosterRefusal(roster: Roster, account: string, action: Action, target: 
   const end = endOfKey(roster, key, now)
   if (end !== undefined) return end
   if (action === 'manage' || action === 'administer') return `${who} is for programs, and this needs a member`
-  const scope = action === 'secretNames' ? 'secrets' : action
+  const scope = scopeOf(action)
   const hasScope = key.scopes.some(one => one === scope || widerScopes[scope]?.includes(one))
   if (!hasScope) return `${who} lacks the scope "${scope}"`
   if (!covers(key, action, target)) return `${who} is not for ${subjectOf(target)}`

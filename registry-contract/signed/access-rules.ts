@@ -6,7 +6,7 @@
 export const scopeTexts = {
   logs: 'read its logs',
   statistics: 'read its statistics',
-  secrets: 'list the names of its secrets',
+  secrets: 'list the names of its secrets, choose its trusted edges',
   values: 'use its key-value store',
   command: 'run commands in its application',
   purge: 'purge its cached responses',

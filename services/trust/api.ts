@@ -41,7 +41,7 @@ export const trustApi = defineRoutes({
     path: '/inxt/trust/<name>',
     summary: 'Replaces the trusted edges of a site. The edge answers when the list is on its disk.',
     caller: 'signer',
-    action: 'secrets',
+    action: 'trust',
     rate: { perS: 5, burst: 50 },
     bytesMax: 8192,
     body: trustList,

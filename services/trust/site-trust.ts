@@ -4,6 +4,7 @@
 // Each owner of a name has one signed list. A private network trusts all its servers, and has no lists.
 
 import { Fault } from '../../base/fault.ts'
+import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
@@ -132,10 +133,12 @@ export class SiteTrust {
 
   #judge(label: string, list: TrustList, known: TrustList | undefined): Verdict {
     const { sites } = this.#host
-    if (known !== undefined && !isLater(list, known)) return 'old'
+    // No command signs a time after an implausible one, so such a list could never be replaced.
+    const counts = ({ at }: TrustList): boolean => isPlausibleTime(at, this.#host.date())
+    if (!counts(list) || (known !== undefined && counts(known) && !isLater(list, known))) return 'old'
     this.requireSigned(label, list)
     // Only the edge that a command asks knows the scopes of a deploy key, so the others take its word.
-    return list.owner === sites.ownerOf(label) && sites.may(list.by, 'secrets', label) ? 'new' : 'unproven'
+    return list.owner === sites.ownerOf(label) && sites.may(list.by, 'trust', label) ? 'new' : 'unproven'
   }
 
   #listOfSeller(label: string, buyer: string): TrustList | undefined {

@@ -2,6 +2,7 @@
 
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { parseJson } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -26,7 +27,12 @@ export function trustRoutes(host: BaseHost, trust: SiteTrust): Routes {
   return {
     ...serve(trustApi.read, ({ params }) => trust.describe(params.name)),
     ...serve(trustApi.replace, signers, async ({ params, body }) => {
-      if (!isJustSigned('list of trusted edges', body.at, host.date()))
+      const now = host.date()
+      // A list that replaces one from the future has to be from the future too (base/ordered-time.ts).
+      if (
+        !isJustSigned('list of trusted edges', Math.min(body.at, now), now) ||
+        !isPlausibleTime(body.at, now)
+      )
         throw new Fault('input/invalid', 'the list was not signed recently: is one of the two clocks wrong?')
       await trust.replace(params.name, body)
       return {}

@@ -84,4 +84,18 @@ describe('trusted edges', { skip: openNetworkMissing() }, () => {
     for (const host of privateHosts) assert.ok((await untilCounted(network, late!, host)) > count)
     assert.deepEqual(await lookUp(first!.plan.address, privateHosts[0]!, 'A'), [address])
   })
+
+  test('a deploy key with the scope secrets signs the list, as for an owner that is a contract', async () => {
+    const file = join(network.folder, 'plain.deploy-key.json')
+    const grant = (scope: string) =>
+      publisher.run(['key', 'deploy', 'new', 'plain', '--out', file, '--scope', scope, '--yes'])
+    const choose = () =>
+      publisher.run(['trust', 'plain', '--edges', network.operators[0]!.plan.address, '--wallet', file])
+    await grant('logs')
+    await assert.rejects(choose(), /lacks the scope "secrets"/)
+    await grant('secrets')
+    await choose()
+    const { edges } = JSON.parse(await publisher.run(['trust', 'plain', '--json']))
+    assert.equal(edges.filter(({ isTrusted }: { isTrusted: boolean }) => isTrusted).length, 1)
+  })
 })

@@ -104,8 +104,8 @@ export const rights: readonly Right[] = [
     commands: ['domain queries shop.test'],
   },
   {
-    what: 'list the names of secrets',
-    actions: ['secretNames'],
+    what: 'list the names of secrets, and choose trusted edges',
+    actions: ['secretNames', 'trust'],
     roles: publishers,
     scopes: ['secrets'],
     deployKey: 'scope',

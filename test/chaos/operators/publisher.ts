@@ -80,7 +80,8 @@ export async function addPublisher(
       }
     },
     async run(words) {
-      const { code, stdout, stderr } = await commands.run([...words, '--wallet', wallet], env)
+      const own = words.includes('--wallet') ? [] : ['--wallet', wallet]
+      const { code, stdout, stderr } = await commands.run([...words, ...own], env)
       assert.equal(code, 0, stdout + stderr)
       return stdout
     },
