@@ -53,6 +53,11 @@ test('protection that edges cannot keep is named, also with --skip-unsupported',
       vercel({ redirects: [{ source: '/a', destination: '/b', missing: [{ key: 'a' }] }] }),
       'redirects.missing',
     ],
+    [{ 'vercel.mjs': 'export const config = {}' }, 'vercel.mjs'],
+    [{ 'cloudflare.config.ts': '' }, 'cloudflare.config.ts'],
+    [{ ...netlify(''), 'vercel.toml': '[[redirects]]\nsource = "/admin/:path*"' }, 'vercel.toml'],
+    [{ ...netlify(''), ...vercel({ redirects: [{ source: '/admin/(.*)' }] }) }, 'vercel.json'],
+    [{ ...vercel({}), 'now.json': { redirects: [{ source: '/admin/(.*)' }] } }, 'now.json'],
   ]
   for (const [files, name] of rows) assert.equal(await lostBy(files), name, JSON.stringify(files))
 })
@@ -74,6 +79,10 @@ test('rules that withhold nothing are no reason to stop', async () => {
     firebase({ ignore: ['firebase.json', '**/.*', '**/node_modules/**'], redirects: [{ source: '/old' }] }),
     { ...netlify(''), 'netlify/functions/old.js': 'exports.handler = () => {}' },
     { ...netlify(''), 'public/_redirects': '/ /de 302 Language=de' },
+    {
+      ...netlify(''),
+      ...vercel({ redirects: [{ source: '/old/(.*)' }], headers: [{ source: '/admin/(.*)' }] }),
+    },
   ]
   for (const files of rows) assert.equal(await lostBy(files), '', JSON.stringify(files))
 })

@@ -7,6 +7,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import type { FolderScan } from '../../content/io/scan-folder.ts'
+import { cloudflareScript, vercelFiles } from '../project/host-files.ts'
 import type { Flaw } from './flaw.ts'
 
 export interface LostProtection {
@@ -34,7 +35,8 @@ const restrictions = new Map<string, Restricts>([
     'netlify.toml',
     text => /\b(role\s*=|basic-auth|edge_functions\s*\]|status\s*=\s*4(?!04)|force\s*=\s*true)/i.test(text),
   ],
-  ['vercel.json', text => /"(has|missing|mitigate|proxy)"\s*:/.test(text)],
+  ...[...vercelFiles, 'now.json'].map(file => [file, restrictsAtVercel] as const),
+  [cloudflareScript, text => /\brunWorkerFirst\b/.test(text)],
   [
     'web.config',
     text => /<(authorization|ipSecurity|hiddenSegments|(basic|windows)Authentication)\b/i.test(text),
@@ -116,6 +118,14 @@ function restrictsAtApache(text: string, paths: readonly string[]): boolean {
     denials.some(denial => denial.test(applying)) ||
     [...forbidding].some(([, source]) => matches(source!, paths))
   )
+}
+
+/** Vercel's redirects take precedence over files. Takes JSON, TOML or a script. */
+function restrictsAtVercel(text: string, paths: readonly string[]): boolean {
+  if (/\b(has|missing|mitigate|proxy)("?\s*:|\s*=|\])/.test(text)) return true
+  const [, redirects = ''] = /\bredirects\b(.*?)(\b(rewrites|headers)\b|$)/s.exec(text) ?? []
+  const folders = redirects.matchAll(/\bsource"?\s*[:=]\s*["']\/([^"':(]+\/)(?::\w+[*+]|\(\.[*+]\))["']/g)
+  return [...folders].some(([, folder]) => paths.some(path => path.startsWith(folder!)))
 }
 
 /** Firebase uploads no file that `ignore` matches, and its redirects take precedence over files. */

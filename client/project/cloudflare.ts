@@ -17,19 +17,14 @@ import { hasNodeModules, runtimeFlags } from './compatibility-flags.ts'
 import { firstExisting } from './config-files.ts'
 import { openNextBuild } from './detect-framework.ts'
 import { valuesOfGuard } from './guard-secrets.ts'
+import { wranglerFiles } from './host-files.ts'
 import { readExports } from './module-exports.ts'
 import { withNodeModules } from './node-module-flags.ts'
 import { addOpenNext, pagesPattern } from './open-next.ts'
 import { findWrangler, runWrangler } from './run-wrangler.ts'
 import { pathWithin, type SiteDraft } from './site-draft.ts'
 import { type EntryOptions, entryOf } from './worker-entry.ts'
-import {
-  checkWrangler,
-  functionOptionsOf,
-  redirectFile,
-  type Wrangler,
-  wranglerFiles,
-} from './wrangler-config.ts'
+import { checkWrangler, functionOptionsOf, redirectFile, type Wrangler } from './wrangler-config.ts'
 import { databaseOptionsOf } from './wrangler-databases.ts'
 import { modulesOf } from './wrangler-modules.ts'
 

@@ -112,7 +112,8 @@ function documentsApplication(
     resolve(root, folder) !== resolve(root, generator.output) && existsSync(join(root, folder, 'index.html'))
   if ('build' in scripts) return pageFolders.some(hasPage)
   // Elsewhere, such a page is more likely left from an earlier build of the documentation.
-  const isHosted = firstExisting(root, ['vercel.json', 'netlify.toml', 'functions']) !== undefined
+  const isHosted =
+    firstExisting(root, ['vercel.json', 'vercel.toml', 'netlify.toml', 'functions']) !== undefined
   return isHosted && ['.', ...pageFolders].some(hasPage)
 }
 

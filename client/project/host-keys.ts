@@ -1,4 +1,4 @@
-// What becomes of each key of `netlify.toml` and `vercel.json`.
+// What becomes of each key of `netlify.toml` and of Vercel's configuration.
 
 import { type KeyRule, type KeyTable, keysWith } from './config-keys.ts'
 
@@ -8,6 +8,7 @@ const byFunction: KeyRule = ['guard', 'Use a function for this path.']
 /** Every function is bundled with what it imports, and runs at every edge. */
 const netlifyFunction: KeyTable = {
   ...keysWith('applied', 'directory included_files schedule'),
+  generator: 'harmless',
   ...keysWith('harmless', 'node_bundler external_node_modules ignored_node_modules deno_import_map region'),
   ...keysWith(ownLimits, 'memory vcpu timeout'),
 }
@@ -21,7 +22,10 @@ export const netlifyRedirectKeys: KeyTable = {
   ),
 }
 
+const lowerCase: KeyRule = ['guard', 'Write the key in lower case.']
+
 const netlifyBuild: KeyTable = {
+  ...keysWith(lowerCase, 'Base Publish Command Environment Functions Edge_functions'),
   ...keysWith('applied', 'base publish command environment functions edge_functions'),
   // Only decides whether a commit triggers a build.
   ignore: 'harmless',
@@ -34,6 +38,9 @@ const netlifyBuild: KeyTable = {
 
 const netlifySite: KeyTable = {
   build: netlifyBuild,
+  Build: lowerCase,
+  spa_fallback: 'applied',
+  server: ['guard', 'Use functions in netlify/functions.'],
   functions: { ...netlifyFunction, '*': netlifyFunction },
   redirects: netlifyRedirectKeys,
   headers: keysWith('applied', 'for values'),
@@ -48,6 +55,16 @@ const netlifySite: KeyTable = {
 
 /** The contexts that apply are merged into the top before the keys are read. */
 export const netlifyKeys: KeyTable = { ...netlifySite, context: 'applied' }
+
+/** Keys of the file that the adapter of a framework writes for Netlify. */
+export const netlifyFrameworkKeys: KeyTable = {
+  ...keysWith(
+    ['guard', "Remove the framework's adapter for Netlify, and the folder .netlify/v1."],
+    'redirects redirects! edge_functions',
+  ),
+  ...keysWith(['note', 'write it in netlify.toml'], 'headers spa_fallback build'),
+  ...keysWith('harmless', 'functions images'),
+}
 
 /** Keys of `config` in a function's code. */
 export const netlifyCodeKeys: KeyTable = {
@@ -93,7 +110,7 @@ export const vercelKeys: KeyTable = {
   ...keysWith(
     'harmless',
     `$schema version name scope framework installCommand devCommand ignoreCommand regions passiveRegions
-    functionFailoverRegions fluid git github public`,
+    functionFailoverRegions fluid git github public skipMiddlewareRequestBody`,
   ),
   alias: ['note', '`inxt domain claim` adds a domain'],
   bunVersion: ['note', 'functions run in workerd'],

@@ -13,6 +13,8 @@ export interface ModuleExports {
   readonly defaultMembers: readonly string[]
   /** Returns the value of an export that is a literal. The parts that are computed are `computed`. */
   valueOf(name: string): unknown
+  /** Works like `valueOf`, for a property of the default export. */
+  defaultValueOf(name: string): unknown
 }
 
 export const computed = Symbol('computed')
@@ -89,6 +91,14 @@ export async function readExports(path: string, shown: string): Promise<ModuleEx
     imports,
     isDefaultFunction: /Function/.test(definitionOf(exported.get('default'))?.type ?? ''),
     valueOf: name => (exported.has(name) ? literalOf(exported.get(name)) : undefined),
+    defaultValueOf(name) {
+      const node = definitionOf(exported.get('default'))
+      const properties = node?.type === 'ObjectExpression' ? node.properties : []
+      const found = properties
+        .filter(one => one.type === 'Property')
+        .findLast(({ key }) => keyOf(key) === name)
+      return found && literalOf(found.value)
+    },
   }
 }
 

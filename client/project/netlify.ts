@@ -7,7 +7,7 @@ import { type Infer, parse, recordOf } from '../../base/schema.ts'
 import { formAdvice, hasNetlifyForm } from '../site-checks/netlify-forms.ts'
 import { firstExisting, readConfig } from './config-files.ts'
 import { hasRefusedKey, nameKeys } from './config-keys.ts'
-import { netlifyCodeKeys, netlifyKeys, netlifyRedirectKeys } from './host-keys.ts'
+import { netlifyCodeKeys, netlifyFrameworkKeys, netlifyKeys, netlifyRedirectKeys } from './host-keys.ts'
 import { readExports } from './module-exports.ts'
 import { withContext } from './netlify-contexts.ts'
 import { pathWithin, type SiteDraft } from './site-draft.ts'
@@ -37,6 +37,7 @@ const build = v.object({
 const schema = v.object({
   build: v.optional(build, {}),
   functions: v.optional(v.looseObject({ directory: text, ...functionSettings.entries })),
+  spa_fallback: v.optional(v.boolean()),
   plugins: v.optional(v.array(v.object({ package: v.string() })), []),
   redirects: v.optional(
     v.array(
@@ -83,6 +84,15 @@ export type Netlify = Infer<typeof schema> & {
 
 const functionsPath = '/.netlify/functions/'
 const modules = ['mts', 'ts', 'tsx', 'mjs', 'js', 'jsx', 'cts', 'cjs']
+/** Netlify calls a function with such a name only for its own events, and never for a visitor. */
+const eventName = new RegExp(
+  '^(deploy-(building|succeeded|failed|deleted|locked|unlocked)|split-test-(activated|deactivated|modified)|' +
+    'submission-created|identity-(validate|signup|login|modified|deleted))$',
+)
+const eventHandler =
+  /^(deploy(Building|Succeeded|Failed|Deleted|Locked|Unlocked)|formSubmitted|user(Validate|Signup|Login|Modified|Deleted))$/
+const noEvents = 'Only Netlify sends this event: remove the code.'
+const frameworkFile = '.netlify/v1/config.json'
 const webForm = 'Export a default function that takes a Request and returns a Response.'
 
 /** Returns undefined if the project is not for Netlify. Faults: config/invalid, config/unreadable, input/invalid. */
@@ -123,6 +133,15 @@ export async function addNetlify(draft: SiteDraft, config: Netlify, isBuilt: boo
         'Move it to netlify/functions, with its path in `config`.',
         `edge-functions/${name}`,
       )
+  const server = globSync(`${netlifyFolder}/server/index.*`, { cwd: base })
+  if (server.length > 0) draft.refuse(`the server in ${netlifyFolder}/server`, webForm, 'server')
+  if (isBuilt && existsSync(join(base, frameworkFile)))
+    nameKeys(
+      draft,
+      frameworkFile,
+      netlifyFrameworkKeys,
+      await readConfig(base, frameworkFile, v.looseObject({})),
+    )
   for (const plugin of config.plugins)
     draft.notes.push(`${netlifyFile}: the plugin ${plugin.package} does not run`)
   nameKeys(draft, netlifyFile, netlifyKeys, config.whole)
@@ -136,6 +155,7 @@ export async function addNetlify(draft: SiteDraft, config: Netlify, isBuilt: boo
   }
   nameServices(draft)
   const rewrites = addRules(draft, config)
+  if (config.spa_fallback) draft.addFallback()
   // The build may write a folder of functions that has another name.
   const isSource = isBuilt || folder === resolve(base, netlifyFolder, 'functions')
   const { functions, schedules, globs } = isSource
@@ -235,13 +255,23 @@ async function readFunctions(draft: SiteDraft, folder: string, config: Netlify) 
       draft.refuse(what, webForm)
     if (main === undefined || (!entry.isDirectory() && main !== entry.name) || name.endsWith('.d')) continue
     const file = join(folder, main)
-    const { names, imports, valueOf: literalOf } = await readExports(file, main)
-    const own = v.safeParse(functionConfig, literalOf('config'))
+    const {
+      names,
+      imports,
+      defaultMembers,
+      valueOf: literalOf,
+      defaultValueOf,
+    } = await readExports(file, main)
+    const own = v.safeParse(functionConfig, literalOf('config') ?? defaultValueOf('config'))
+    const events = defaultMembers.filter(member => eventHandler.test(member))
+    for (const event of events) draft.refuse(`the handler "${event}" of ${what}`, noEvents)
+    if (events.length > 0 && !defaultMembers.includes('fetch')) continue
     const service = imports.find(path => /^@netlify\/(blobs|neon|database|identity)/.test(path))
     if (!names.has('default')) {
       // A module that exports other things only is imported by functions.
       if (names.has('handler') || names.size === 0) draft.refuse(`the Node.js function ${name}`, webForm)
-    } else if (name.endsWith('-background'))
+    } else if (eventName.test(name)) draft.refuse(`the event function ${name}`, noEvents)
+    else if (name.endsWith('-background'))
       draft.refuse(`the background function ${name}`, 'Use context.waitUntil().')
     else if (service !== undefined)
       draft.refuse(`${what}, which imports ${service}`, 'Use a service that fetch() reaches.')
@@ -265,7 +295,7 @@ async function readFunctions(draft: SiteDraft, folder: string, config: Netlify) 
         file,
         paths: cron === undefined ? [path, below].flat() : [],
         excludedPaths: [excludedPath].flat(),
-        methods: method === undefined ? undefined : [method].flat(),
+        methods: method === undefined ? undefined : [method].flat().map(one => one.toUpperCase()),
         prefersFiles: preferStatic,
       })
     }

@@ -68,6 +68,18 @@ test('what edges cannot run stops a publication, unless it is skipped on purpose
       /rewrites\.statusCode/,
     ],
     [{ 'netlify.toml': '', 'public/a.html': '<img src="/.netlify/images?url=a.png">' }, /netlify\/images/],
+    [{ 'netlify/functions/deploy-succeeded.mjs': 'export default () => {}' }, /event function deploy-succ/],
+    [{ 'netlify/functions/identity-login/index.ts': 'export default () => {}' }, /event function identity/],
+    [{ 'netlify/functions/a.mjs': 'export default { formSubmitted() {} }' }, /"formSubmitted"/],
+    [{ 'netlify/functions/a.mjs': 'export default { fetch() {}, config: { rateLimit: 1 } }' }, /rateLimit/],
+    [{ 'netlify/server/index.ts': '' }, /netlify\/server/],
+    [{ 'netlify.toml': '[Build]\nPublish = "public"' }, /"Build"/],
+    [{ 'netlify.toml': '', '.netlify/v1/config.json': { 'redirects!': [{ from: '/a' }] } }, /"redirects!"/],
+    [{ 'vercel.toml': '[[routes]]\nsrc = "/a"' }, /vercel\.toml: "routes"/],
+    [{ 'vercel.json': {}, 'vercel.toml': '' }, /vercel\.toml/],
+    ...['vercel.ts', 'vercel.mts', 'vercel.js', 'vercel.mjs', 'vercel.cjs', 'cloudflare.config.ts'].map(
+      (file): [Files, RegExp] => [{ [file]: 'export const config = {}' }, new RegExp(file)],
+    ),
   ]
   for (const [files, says] of rows) {
     const project = await projectOf(t, { 'public/index.html': '', ...files })
@@ -269,6 +281,39 @@ test('the headers of vercel.json are sent with the responses of functions', asyn
   assert.deepEqual([await fieldsOf('/api/a'), await fieldsOf('/api/b')], ['rule own', 'null own'])
 })
 
+test('visitors reach only those functions of Netlify that they reach there', async t => {
+  const fetch = "fetch: () => new Response('ran')"
+  const project = await projectOf(t, {
+    'public/index.html': '',
+    'netlify/functions/deploy-succeeded.mjs': `export default { ${fetch} }`,
+    'netlify/functions/deploy-status.mjs': `export default { ${fetch} }`,
+    'netlify/functions/both.mjs': `export default { ${fetch}, deployFailed() {} }`,
+    'netlify/functions/nightly.mjs': `export default { ${fetch}, config: { schedule: '@daily' } }`,
+    'netlify/functions/read.mjs': `export default { ${fetch}, config: { path: '/read', method: 'get' } }`,
+  })
+  const program = Buffer.from((await project.site()).generated!.get('_worker.js')!).toString('base64')
+  const { default: worker } = await import(`data:text/javascript;base64,${program}`)
+  const names = ['deploy-succeeded', 'deploy-status', 'both', 'nightly', 'read']
+  const reached: string[] = []
+  for (const path of [...names.map(name => `/.netlify/functions/${name}`), '/read'])
+    if (await worker.fetch(new Request(`http://site${path}`), { ASSETS: { fetch() {} } })) reached.push(path)
+  assert.deepEqual(reached, ['/.netlify/functions/deploy-status', '/.netlify/functions/both', '/read'])
+})
+
+test('vercel.toml and spa_fallback become rules', async t => {
+  const rows: [files: Files, rules: string][] = [
+    [
+      { 'vercel.toml': '[[redirects]]\nsource = "/internal/:path*"\ndestination = "/"' },
+      '/internal/* / 308!',
+    ],
+    [{ 'netlify.toml': 'spa_fallback = true' }, '/* /index.html 200'],
+  ]
+  for (const [files, rules] of rows) {
+    const { generated } = await (await projectOf(t, { 'index.html': '', ...files })).site()
+    assert.equal(`${Buffer.from(generated!.get('_redirects')!)}`.trim(), rules)
+  }
+})
+
 test('a server without a build is told how to name its program', async t => {
   const project = await projectOf(t, { 'package.json': { dependencies: { hono: '4.0.0' } } })
   await assert.rejects(project.site(), { hint: /^Name the file .* wrangler\.toml/ })
@@ -293,6 +338,11 @@ test('the ignore file of a host leaves files out, and brings no server code back
       'a.json',
     ],
     [{ 'netlify.toml': '', 'netlify/edge-functions/.gitkeep': '', 'public/a.html': '' }, 'a.html'],
+    [{ 'vercel.toml': '', '.nowignore': 'b.html', 'a.html': '', 'b.html': '' }, 'a.html'],
+    [
+      { '.vercelignore': 'b.html', 'index.html': '', 'b.html': '', 'vercel.js': 'a()' },
+      'index.html,vercel.js',
+    ],
   ]
   for (const [files, expected] of rows) {
     const site = await prepareFolder(await projectOf(t, files), undefined, {})

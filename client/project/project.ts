@@ -35,15 +35,16 @@ import { addApplicationFallback, addServer, adviceFor } from './framework-output
 import type { Generator } from './generators/generator.ts'
 import { gitBranch } from './git-source.ts'
 import { addHashedNames } from './hashed-names.ts'
+import { cloudflareScript, vercelFiles, vercelIgnoreFiles, wranglerFiles } from './host-files.ts'
 import { addNetlify, netlifyFile, netlifyFolder, readNetlify } from './netlify.ts'
 import { projectFileName } from './project-file.ts'
 import { foldersUpFrom } from './repository.ts'
 import { findWrangler } from './run-wrangler.ts'
 import { pathWithin, SiteDraft, type Unsupported } from './site-draft.ts'
-import { addVercel, readVercel, vercelFiles, vercelScript } from './vercel.ts'
+import { addVercel, applyVercelIgnore, readVercel, vercelFilesIn, vercelScript } from './vercel.ts'
 import { addWebFunctions, type WebFunctions } from './web-functions.ts'
 import { isRestricted } from './worker-routes.ts'
-import { checkWrangler, readWrangler, redirectFile, type Wrangler, wranglerFiles } from './wrangler-config.ts'
+import { checkWrangler, readWrangler, redirectFile, type Wrangler } from './wrangler-config.ts'
 
 export interface ProjectSite extends Pick<SelectionOptions, 'generated' | 'omitted' | 'bundled'>, FormerHost {
   readonly folder: string
@@ -80,7 +81,14 @@ export interface BuildStep {
   readonly toolFolders: readonly string[]
 }
 
-const hostFiles = [...wranglerFiles, redirectFile, netlifyFile, ...vercelFiles]
+const hostFiles = [
+  ...wranglerFiles,
+  redirectFile,
+  cloudflareScript,
+  netlifyFile,
+  ...vercelFiles,
+  ...vercelIgnoreFiles,
+]
 /** Files excluded from a site in the project's own folder. */
 const toolFiles = [
   projectFileName,
@@ -152,6 +160,8 @@ export class Project {
       const output = findOutput(project, { ...project.#hosts, wrangler: await readWrangler(root) })
       if (output !== undefined && pathWithin(path, output) !== undefined) return project
       if (output === undefined && hasFunctionsFor(root, path)) return project
+      // The script may name any folder, and a Worker that guards it.
+      if (project.#hosts.wrangler?.file === cloudflareScript) return project
     }
     return hasHostFile(path) || hasPagesWorker(path) || pagesFunctionsOf(path).length > 0
       ? Project.open(path, target)
@@ -200,6 +210,7 @@ export class Project {
     const isConfigured = this.base !== this.root || Object.values(hostBuildOf(this.#hosts)).some(Boolean)
     return (
       isConfigured ||
+      this.#hosts.wrangler?.file === cloudflareScript ||
       this.framework.isSite ||
       firstExisting(this.root, [...pages, 'src/pages', ...code]) !== undefined
     )
@@ -313,6 +324,8 @@ export class Project {
     const isOwnLayout = draft.has(optionsFile)
     const functions = await this.#addRules(draft, true)
     if (!this.hasHost) addFormerBasePath(draft, this.addressedGenerator)
+    if (!this.hasHost && firstExisting(root, vercelIgnoreFiles))
+      await applyVercelIgnore(draft, this.build !== undefined)
     // Jekyll copies every file of the project.
     if (this.framework.id === 'jekyll') draft.omitted.push(`/${projectFileName}`)
     if (functions !== undefined) await addWebFunctions(draft, functions)
@@ -342,14 +355,16 @@ export class Project {
         advice: `Move functions/ and ${optionsFile} to the files that the build copies.`,
       })
     if (toolsOf !== undefined && pathWithin(toolsOf, root))
-      draft.unreadRules.push(join(toolsOf, netlifyFile), join(toolsOf, 'vercel.json'))
+      draft.unreadRules.push(...[netlifyFile, ...vercelFiles].map(file => join(toolsOf, file)))
     if (isOwnLayout && wrangler !== undefined)
       draft.notes.push(`${optionsFile} applies instead of ${wrangler.file}`)
     for (const file of [this.#hosts.wrangler?.file ?? [], vercel ? 'vercel.json' : []].flat())
       draft.notes.push(...(await repeatedKeyNotes(root, file)))
     const unread = [
       netlify ? [] : netlifyFile,
-      vercel ? [] : 'vercel.json',
+      vercel ? [] : vercelFilesIn(root),
+      wrangler?.file === cloudflareScript ? [] : cloudflareScript,
+      'now.json',
       'firebase.json',
       'staticwebapp.config.json',
     ]

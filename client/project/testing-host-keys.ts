@@ -1,7 +1,7 @@
 // The key paths that Netlify and Vercel publish for their configurations. `*` is a name that the user chooses.
 
 /**
- * Sources: the validations of @netlify/config 24.6.0 and @netlify/redirect-parser 15.0.4. The keys of `processing`,
+ * Sources: the validations of @netlify/config 25.9.0 and @netlify/redirect-parser 15.0.4. The keys of `processing`,
  * `headers`, `images`, `dev` and `template` are in Netlify's manual only.
  */
 export const publishedNetlifyKeys = `
@@ -17,10 +17,10 @@ export const publishedNetlifyKeys = `
   edge_functions.method edge_functions.header redirects.origin redirects.from redirects.parameters redirects.params
   redirects.query redirects.destination redirects.to redirects.status redirects.force redirects.conditions
   redirects.sign redirects.signing redirects.signed redirects.headers redirects.rate_limit headers.for
-  headers.values images.remote_images dev template`
+  headers.values images.remote_images dev template spa_fallback server functions.generator functions.*.generator`
 
 /**
- * Sources: the JSON schema in vercel 64.0.2, and the type VercelConfig of @vercel/config 0.7.2. The keys below routes,
+ * Sources: the JSON schema in vercel 64.0.2, and the type VercelConfig of @vercel/config 0.14.1. The keys below routes,
  * services, daemons and conditions are left out, because these are refused whole.
  */
 export const publishedVercelKeys = `
@@ -45,4 +45,4 @@ export const publishedVercelKeys = `
   proxy.entrypoint proxy.matcher experimentalServices experimentalServiceGroups services experimentalServicesV2
   daemons alias build.env env passiveRegions functionFailoverRegions git github name bulkRedirectsPath regions scope
   version wildcard buildCommand ignoreCommand devCommand framework installCommand outputDirectory relatedProjects
-  fluid`
+  fluid skipMiddlewareRequestBody`

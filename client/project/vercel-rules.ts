@@ -28,7 +28,7 @@ type Rules = Infer<v.ObjectSchema<typeof ruleSchemas, undefined>>
 type Routing = typeof import('./vercel-routing.ts')
 
 /** Returns the rules that the program needs. Those with a refused key are left out. */
-export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctions: boolean) {
+export async function addVercelRules(draft: SiteDraft, file: string, config: Rules, hasFunctions: boolean) {
   const routing = await import('./vercel-routing.ts')
   const usable = <Kind extends keyof typeof vercelRuleKeys>(kind: Kind) =>
     (config[kind] as readonly object[]).filter(
@@ -45,14 +45,14 @@ export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctio
     return converted ?? []
   }
   for (const { source, destination, statusCode, permanent } of usable('redirects')) {
-    const what = `vercel.json: the redirect for ${source}`
+    const what = `${file}: the redirect for ${source}`
     for (const { from, fill } of convert(what, source, false))
       draft.addRedirect(`${from} ${fill(destination)} ${statusCode ?? (permanent ? 308 : 307)}!`, what)
   }
   addUrlStyle(draft, config)
   const headers: FunctionHeaders[] = []
   for (const one of usable('headers')) {
-    const what = `vercel.json: the headers for ${one.source}`
+    const what = `${file}: the headers for ${one.source}`
     const fields = one.headers.map(({ key, value }) => [key, value.replace(/\s*\n\s*/g, ' ')] as const)
     const converted = convert(what, one.source, true)
     for (const { from, fill } of converted)
@@ -63,7 +63,7 @@ export async function addVercelRules(draft: SiteDraft, config: Rules, hasFunctio
       )
     if (converted.length > 0) headers.push({ source: routing.sourceToRegex(one.source).src, fields })
   }
-  return { headers, rewrites: addRewrites(draft, routing, usable('rewrites'), hasFunctions) }
+  return { headers, rewrites: addRewrites(draft, file, routing, usable('rewrites'), hasFunctions) }
 }
 
 function addUrlStyle(draft: SiteDraft, { cleanUrls, trailingSlash }: Rules): void {
@@ -76,11 +76,17 @@ function addUrlStyle(draft: SiteDraft, { cleanUrls, trailingSlash }: Rules): voi
 }
 
 /** Edges apply their rules before they ask the program. So it gets every rewrite after one that may match any path. */
-function addRewrites(draft: SiteDraft, routing: Routing, all: Rules['rewrites'], hasFunctions: boolean) {
+function addRewrites(
+  draft: SiteDraft,
+  file: string,
+  routing: Routing,
+  all: Rules['rewrites'],
+  hasFunctions: boolean,
+) {
   const rewrites: FunctionRewrite[] = []
   let isInProgram = false
   for (const [i, { source, destination }] of all.entries()) {
-    const what = `vercel.json: the rewrite for ${source}`
+    const what = `${file}: the rewrite for ${source}`
     let route: { src?: string; dest?: string }
     try {
       route = routing.convertRewrites([{ source, destination: destination as string }])[0] as typeof route

@@ -1,6 +1,6 @@
-// Turns a project for Vercel into a site: the rules of `vercel.json`, and the functions in `api/` that take a Request.
+// Turns a project for Vercel into a site: the rules of its configuration, and the functions in `api/` that take a Request.
 
-import { existsSync, globSync, readdirSync } from 'node:fs'
+import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { readOptionalText } from '../../base/io/file.ts'
@@ -8,13 +8,12 @@ import { type Infer, recordOf } from '../../base/schema.ts'
 import { createSelection } from '../../content/io/excluded-files.ts'
 import { firstExisting, readConfig } from './config-files.ts'
 import { nameKeys } from './config-keys.ts'
+import { vercelDataFiles, vercelFiles, vercelIgnoreFiles } from './host-files.ts'
 import { vercelKeys } from './host-keys.ts'
 import { readExports } from './module-exports.ts'
 import { pathWithin, type SiteDraft } from './site-draft.ts'
 import { addVercelRules, ruleSchemas } from './vercel-rules.ts'
 import type { WebFunction, WebFunctions } from './web-functions.ts'
-
-export const vercelFiles = ['vercel.json', 'vercel.ts']
 
 const variables = v.optional(recordOf(v.string(), v.string()))
 const globs = v.optional(v.union([v.string(), v.array(v.string())]), [])
@@ -41,10 +40,20 @@ const middlewareFiles = ['ts', 'js', 'mjs', 'mts'].map(ending => `middleware.${e
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 const webForm = 'Export GET, POST or a default object with fetch, which take a Request and return a Response.'
 
-/** A project without `vercel.json` is known by its folder `api/`. Faults: config/invalid, config/unreadable. */
+/** Returns the configurations that exist, of which Vercel allows one. A script for browsers may have such a name. */
+export function vercelFilesIn(root: string): string[] {
+  const isConfig = (file: string): boolean =>
+    file !== 'vercel.js' || /\bexports?\b/.test(readFileSync(join(root, file), 'utf8'))
+  return vercelFiles.filter(
+    file => statSync(join(root, file), { throwIfNoEntry: false })?.isFile() && isConfig(file),
+  )
+}
+
+/** A project without a configuration is known by its folder `api/`. Faults: config/invalid, config/unreadable. */
 export async function readVercel(root: string): Promise<Vercel | undefined> {
-  if (existsSync(join(root, 'vercel.json'))) return readConfig(root, 'vercel.json', schema)
-  const isLinked = firstExisting(root, ['vercel.ts', '.vercel/project.json']) !== undefined
+  const file = firstExisting(root, vercelDataFiles)
+  if (file !== undefined) return readConfig(root, file, schema)
+  const isLinked = vercelFilesIn(root).length > 0 || existsSync(join(root, '.vercel/project.json'))
   return isLinked || (await hasFunctions(root)) ? v.parse(schema, {}) : undefined
 }
 
@@ -79,11 +88,15 @@ function functionFiles(root: string): string[] {
 }
 
 /** `.vercelignore` names sources, by their paths in the project. Returns its test for such a path. */
-async function applyIgnoreFile(draft: SiteDraft, hasBuild: boolean): Promise<(path: string) => boolean> {
+export async function applyVercelIgnore(
+  draft: SiteDraft,
+  hasBuild: boolean,
+): Promise<(path: string) => boolean> {
   const { root, folder = root } = draft
-  const text = (await readOptionalText(join(root, '.vercelignore'))) ?? ''
+  const name = firstExisting(root, vercelIgnoreFiles) ?? '.vercelignore'
+  const text = (await readOptionalText(join(root, name))) ?? ''
   const { isOmitted } = createSelection(root, { omitted: text.split(/\r\n?|\n/) })
-  await draft.omitByFile('.vercelignore')
+  await draft.omitByFile(name)
   const within = pathWithin(root, folder)
   // The patterns do not apply to what a build has written.
   if (text === '' || !within || hasBuild || isOmitted(`${within}/`)) return isOmitted
@@ -96,17 +109,16 @@ async function applyIgnoreFile(draft: SiteDraft, hasBuild: boolean): Promise<(pa
 
 /** Adds the rules, and returns the functions. Faults: config/invalid, config/unreadable, tool/missing. */
 export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: boolean): Promise<WebFunctions> {
-  for (const path of [...vercelFiles, 'api']) draft.omit(path)
-  const isIgnored = await applyIgnoreFile(draft, hasBuild)
-  nameKeys(draft, 'vercel.json', vercelKeys, config, ['guard', 'The key is unknown. Remove it.'])
+  const files = vercelFilesIn(draft.root)
+  const file = firstExisting(draft.root, vercelDataFiles) ?? 'vercel.json'
+  for (const path of [...files, 'api']) draft.omit(path)
+  const isIgnored = await applyVercelIgnore(draft, hasBuild)
+  nameKeys(draft, file, vercelKeys, config, ['guard', 'The key is unknown. Remove it.'])
   for (const [glob, { runtime }] of Object.entries(config.functions))
     if (runtime !== undefined && !/^(@vercel\/node|nodejs|edge)/.test(runtime))
-      draft.refuse(
-        `vercel.json: the runtime ${runtime} of ${glob}`,
-        'Functions are JavaScript or TypeScript.',
-      )
-  if (existsSync(join(draft.root, 'vercel.ts')))
-    draft.refuse('vercel.ts', 'Write its result to vercel.json.', 'vercel.ts')
+      draft.refuse(`${file}: the runtime ${runtime} of ${glob}`, 'Functions are JavaScript or TypeScript.')
+  for (const other of files.filter(one => one !== file))
+    draft.refuse(other, `Write its settings to ${file}, and remove it.`, other)
   const middleware = firstExisting(draft.root, middlewareFiles)
   if (middleware !== undefined) {
     draft.omit(middleware)
@@ -120,11 +132,11 @@ export async function addVercel(draft: SiteDraft, config: Vercel, hasBuild: bool
     draft,
     functionFiles(draft.root).filter(path => !isIgnored(path)),
   )
-  const forFunctions = await addVercelRules(draft, config, functions.length > 0)
+  const forFunctions = await addVercelRules(draft, file, config, functions.length > 0)
   const schedules = config.crons.map(({ path, schedule }) => ({ path, cron: schedule }))
   const included = Object.entries(config.functions).map(
     ([glob, { includeFiles = [], excludeFiles = [] }]) => ({
-      source: `vercel.json: "includeFiles" of ${glob}`,
+      source: `${file}: "includeFiles" of ${glob}`,
       base: draft.root,
       patterns: [includeFiles, [excludeFiles].flat().map(pattern => `!${pattern}`)].flat(),
     }),

@@ -8,14 +8,13 @@ import { type Infer, parse, recordOf } from '../../base/schema.ts'
 import { placementSchema } from '../../edge/sites/function-routes.ts'
 import { flagNotes } from './compatibility-flags.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
+import { cloudflareScript, wranglerFiles } from './host-files.ts'
 import type { SiteDraft } from './site-draft.ts'
 import { isRestricted, publicPathsOf, routeSchemas } from './worker-routes.ts'
 import { databaseSchemas } from './wrangler-databases.ts'
 import { checkKeys } from './wrangler-keys.ts'
 import { checkLinks, linkOptionsOf, linkSchemas } from './wrangler-links.ts'
 
-/** In Wrangler's order of precedence. */
-export const wranglerFiles = ['wrangler.json', 'wrangler.jsonc', 'wrangler.toml']
 export const redirectFile = '.wrangler/deploy/config.json'
 
 const texts = v.optional(v.array(v.string()))
@@ -96,15 +95,20 @@ export async function readWrangler(
   { isBuilt = true, env }: { readonly isBuilt?: boolean; readonly env?: string | undefined } = {},
 ): Promise<Wrangler | undefined> {
   const generated = isBuilt ? await generatedFile(root) : undefined
-  const file = generated ?? firstExisting(root, wranglerFiles)
+  const file = generated ?? firstExisting(root, [...wranglerFiles, cloudflareScript])
   if (file === undefined) return undefined
+  if (file === cloudflareScript)
+    return { file, base: root, section: undefined, builtFor: undefined, written: {} }
   const top = await readConfig(root, file, sections)
   const isPages = top['pages_build_output_dir'] !== undefined
   const section = generated === undefined ? env : undefined
   const names = [...Object.keys(top.env ?? {}), ...(isPages ? ['production', 'preview'] : [])]
   if (section !== undefined && !names.includes(section))
     throw new Fault('input/invalid', `${file} has no environment ${section}`, {
-      hint: names.length === 0 ? 'Leave out --env.' : `It has ${[...new Set(names)].join(', ')}.`,
+      hint:
+        names.length === 0
+          ? 'Leave out --env, and unset CLOUDFLARE_ENV.'
+          : `It has ${[...new Set(names)].join(', ')}.`,
     })
   // Pages applies its section by itself. A Worker uses one only if its command line says so.
   const chosen = isPages ? (env ?? 'production') : section
@@ -159,6 +163,7 @@ export function assetsFolderOf({
 /** Checks the configuration without needing packages or a build. */
 export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
   const { file, section } = config
+  if (file === cloudflareScript) draft.refuse(file, 'Write its settings to wrangler.jsonc.', file)
   checkKeys(draft, file, config.written)
   const paths = publicPathsOf(config)
   if (isRestricted(config))

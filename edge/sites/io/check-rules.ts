@@ -23,6 +23,7 @@ const shownMax = 100
 const otherRuleFiles = [
   'netlify.toml',
   'vercel.json',
+  'vercel.toml',
   'now.json',
   'firebase.json',
   'staticwebapp.config.json',
