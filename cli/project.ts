@@ -6,6 +6,7 @@ import { join, relative, sep } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { realFolder } from '../client/project/build-record.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
+import { vercelFiles } from '../client/project/host-files.ts'
 import type { BuildTarget, Project } from '../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
 import { readProject } from '../client/project/read-project.ts'
@@ -78,7 +79,7 @@ export async function guessProject(target: BuildTarget): Promise<Project> {
   const evidence = project.evidence.map(fromHere).join(' and ')
   if (project.kind !== undefined) printBuildNote(`${project.kind}, recognised by ${evidence || 'its files'}`)
   else if (isPlainSite(project)) printBuildNote('plain HTML, recognised by index.html')
-  const unread = fromHere(project.root) === '.' ? [] : ['netlify.toml', 'vercel.json'].filter(existsSync)
+  const unread = fromHere(project.root) === '.' ? [] : ['netlify.toml', ...vercelFiles].filter(existsSync)
   for (const file of unread) printBuildNote(`${file} is outside that project: its rules have no effect`)
   return project
 }
@@ -117,5 +118,7 @@ export async function noteSkippedBuild(
 /** Fault input/invalid if `--env` would have no effect. */
 function withEnvironment<Found extends Project | undefined>(project: Found, { env }: BuildTarget): Found {
   if (env === undefined || project?.hasHost) return project
-  throw new Fault('input/invalid', '--env is only for projects of Cloudflare, Netlify and Vercel')
+  throw new Fault('input/invalid', 'only projects of Cloudflare, Netlify and Vercel have environments', {
+    hint: 'Leave out --env, and unset CLOUDFLARE_ENV.',
+  })
 }

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { dataLabel, environmentLabel } from './read-project.ts'
+import { dataLabel, environmentLabel, mainLabel, siteLabel } from './read-project.ts'
 
 test("an environment has its own site, unless it is that of the project's site", async t => {
   const [before, folder] = [process.cwd(), await mkdtemp(join(tmpdir(), 'inxt-label-'))]
@@ -29,6 +29,10 @@ test("an environment has its own site, unless it is that of the project's site",
   process.env['CLOUDFLARE_ENV'] = 'staging'
   assert.equal(await dataLabel(undefined, {}), 'shop-staging')
   assert.equal(await dataLabel(undefined, { env: 'production' }), 'shop')
+  assert.deepEqual(
+    [await siteLabel(undefined), await siteLabel('shop'), await mainLabel(undefined)],
+    ['shop-staging', 'shop', 'shop'],
+  )
   await rm('inxt.json')
   await assert.rejects(dataLabel('shop', { env: 'staging' }), { hint: /Name shop-staging/ })
   assert.equal(await dataLabel('shop-staging', { env: 'staging' }), 'shop-staging')

@@ -14,8 +14,19 @@ export async function readProject(): Promise<ProjectFile> {
   return text === undefined ? {} : parseProject(text, projectFileName)
 }
 
+/** Wrangler takes its environment from CLOUDFLARE_ENV too. `typed` is the value of --env. Fault input/invalid. */
+export function chosenEnvironment(typed?: string): string | undefined {
+  if (typed === '') throw new Fault('input/invalid', '--env is empty', { hint: 'Name an environment.' })
+  return typed ?? (process.env['CLOUDFLARE_ENV'] || undefined)
+}
+
+/** The label of a site that was typed, or that of the project in the chosen environment. Faults as `mainLabel`. */
+export function siteLabel(typed: string | undefined): Promise<string> {
+  return environmentLabel(typed, typed === undefined ? chosenEnvironment() : undefined)
+}
+
 /** The label of a site that was typed, or that of the project. Faults: name/*, input/invalid. */
-export async function siteLabel(typed: string | undefined): Promise<string> {
+export async function mainLabel(typed: string | undefined): Promise<string> {
   const name = typed ?? (await readProject()).name
   if (name === undefined) {
     throw new Fault('input/invalid', 'the name of the site is missing', {
@@ -31,26 +42,22 @@ const isSiteOf = (env: string, label: string, own: string | undefined): boolean 
   own === undefined ? isProduction(env) || label.endsWith(`-${labelFor(env)}`) : env === own
 
 /**
- * Like `siteLabel`, but an environment other than that of the project's site has a site of its own, as at Cloudflare:
- * `shop-staging`. Faults as `siteLabel`.
+ * Like `mainLabel`, but an environment other than that of the project's site has a site of its own, as at Cloudflare:
+ * `shop-staging`. Faults as `mainLabel`.
  */
 export async function environmentLabel(typed: string | undefined, env: string | undefined): Promise<string> {
-  const label = await siteLabel(typed)
+  const label = await mainLabel(typed)
   if (env === undefined) return label
   const { name, env: own } = await readProject()
-  if (isSiteOf(env, label, own) || name === undefined || label !== (await siteLabel(name))) return label
+  if (isSiteOf(env, label, own) || name === undefined || label !== (await mainLabel(name))) return label
   const base = own !== undefined && label.endsWith(`-${own}`) ? label.slice(0, -own.length - 1) : label
-  return siteLabel(`${base}-${labelFor(env)}`)
+  return mainLabel(`${base}-${labelFor(env)}`)
 }
-
-/** Wrangler takes its environment from CLOUDFLARE_ENV too. */
-export const chosenEnvironment = (env?: string): string | undefined =>
-  (env ?? process.env['CLOUDFLARE_ENV']) || undefined
 
 /** The site whose data a command means. Previews belong to the project's own site. Faults as `siteLabel`. */
 export async function dataLabel(typed: string | undefined, options: { env?: string; preview?: boolean }) {
-  if (options.env === '') throw new Fault('input/invalid', '--env is empty', { hint: 'Name an environment.' })
-  const env = options.preview ? undefined : chosenEnvironment(options.env)
+  const chosen = chosenEnvironment(options.env)
+  const env = options.preview ? undefined : chosen
   const label = await environmentLabel(typed, env)
   const { name, env: own } = await readProject()
   if (env === undefined || name !== undefined || isSiteOf(env, label, own)) return label

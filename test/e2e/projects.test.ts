@@ -15,7 +15,7 @@ import type { DescribedVersion } from '../../client/publish/version-history.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { hostProjects } from '../frameworks/host-projects.ts'
 import { answerText, checkPublished, type Files, writeFiles } from '../frameworks/sample-project.ts'
-import { inxt, until } from '../harness/processes.ts'
+import { inxt, inxtPath, ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
@@ -88,8 +88,14 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
     }
     await write('ORDERS')
     await passes('store', 'publish')
-    await passes('store', 'publish --env staging')
+    const inStaging = ['CLOUDFLARE_ENV=staging', process.execPath, inxtPath]
+    const cwd = join(shared.folder, 'store')
+    const { code, stderr } = await ran('env', [...inStaging, 'publish', '--yes', '--data', shared.data], {
+      cwd,
+    })
+    assert.equal(code, 0, stderr)
     assert.equal(await read('http://store-staging.inxt/'), '200 test')
+    await passes('store', 'publish --env staging')
     await stops('store', 'publish . store-staging', /top-level settings, but store-staging is the site of/)
     await passes('store', 'publish --preview --env staging')
     await stops('store', 'promote store', /built for the environment staging/)

@@ -10,6 +10,7 @@ import { printableLines } from '../../../base/text/printable-text.ts'
 import { prepareFolder } from '../../../client/project/folder-request.ts'
 import { Project } from '../../../client/project/project.ts'
 import { ProjectSources } from '../../../client/project/project-sources.ts'
+import { chosenEnvironment } from '../../../client/project/read-project.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { limitsOf } from '../../../daemon/http/http-listeners.ts'
 import { withLiveReload } from '../../../daemon/standalone/live-reload.ts'
@@ -39,7 +40,10 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
     project,
     folder: named,
     build,
-  } = await openProject(typed, 'Name it: inxt dev ./site', { env: options.env, isWatched: true })
+  } = await openProject(typed, 'Name it: inxt dev ./site', {
+    env: chosenEnvironment(options.env),
+    isWatched: true,
+  })
   const url = `http://localhost:${options.port ?? firstPort}`
   const rebuild = options.build && build ? () => build({ url, siteUrl: url }) : undefined
   const sources = project && (await ProjectSources.open(project.root, rebuild))

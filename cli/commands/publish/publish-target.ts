@@ -3,7 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { checkoutOfJob, readCheckout } from '../../../client/project/git-checkout.ts'
 import { chooseTarget } from '../../../client/project/production-branch.ts'
-import { readProject, siteLabel } from '../../../client/project/read-project.ts'
+import { mainLabel, readProject } from '../../../client/project/read-project.ts'
 import { printWarning } from '../../terminal.ts'
 import type { PublishOptions } from './site-to-publish.ts'
 
@@ -17,7 +17,7 @@ export async function withTarget(
   const { productionBranch, name, encrypt } = await readProject()
   const hasBranch =
     productionBranch !== undefined &&
-    (name === undefined || (await siteLabel(typedName)) === (await siteLabel(name)))
+    (name === undefined || (await mainLabel(typedName)) === (await mainLabel(name)))
   const isPullRequest = checkoutOfJob(process.env)?.kind === 'pull request'
   if (!hasBranch && (!isPullRequest || options.preview || options.production)) return options
   const { isPreview, branch, note } = chooseTarget(

@@ -6,6 +6,7 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { IncrementalQuestion } from '../../../client/gate/leftover-files.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { openToRead } from '../../../client/network/open-to-read.ts'
+import { chosenEnvironment } from '../../../client/project/read-project.ts'
 import { type PreparedSite, requireClearChoice } from '../../../client/publish/prepared-site.ts'
 import { optionsFile } from '../../../edge/sites/function-routes.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
@@ -28,7 +29,8 @@ export async function publish(
   typedOptions: PublishOptions,
 ): Promise<void> {
   if (!isImport(typedFolder)) refuseSwapped(typedFolder, typedName)
-  const options = await withTarget(typedName, typedOptions)
+  const env = chosenEnvironment(typedOptions.env)
+  const options = await withTarget(typedName, { ...typedOptions, ...(env && { env }) })
   await using build = new PendingBuild()
   try {
     await buildAndPublish(typedFolder, typedName, options, build)

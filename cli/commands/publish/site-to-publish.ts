@@ -10,7 +10,7 @@ import { openToRead } from '../../../client/network/open-to-read.ts'
 import { environmentOf, prepareFolder } from '../../../client/project/folder-request.ts'
 import { gitSource } from '../../../client/project/git-source.ts'
 import { type Project, requireSupported } from '../../../client/project/project.ts'
-import { environmentLabel, siteLabel } from '../../../client/project/read-project.ts'
+import { environmentLabel, mainLabel } from '../../../client/project/read-project.ts'
 import type { ImportOptions } from '../../../client/publish/import-site.ts'
 import { browserUrl, siteUrls } from '../../../client/publish/site-urls.ts'
 import { branchHost } from '../../../client/publish/version-notes.ts'
@@ -76,7 +76,7 @@ export async function siteOf(
   if (isImport(typedFolder)) {
     if (options.encrypt)
       throw new Fault('input/invalid', '--encrypt would change the CID: publish the folder')
-    const name = await siteLabel(typedName)
+    const name = await environmentLabel(typedName, options.preview ? undefined : options.env)
     return {
       folder: typedFolder!,
       name,
@@ -99,13 +99,13 @@ export async function siteOf(
     project && opened.isGuessed
       ? await (await import('./first-publication.ts')).FirstPublication.begin(project, options)
       : undefined
-  const main = first?.name ?? (await siteLabel(typedName))
+  const main = first?.name ?? (await mainLabel(typedName))
   const name = first || options.preview ? main : await environmentLabel(typedName, options.env)
   if (name !== main)
     printBuildNote(
       `the environment ${options.env} goes to the site ${name}, which has its own data and secrets`,
     )
-  const isOfProject = async () => file.name === undefined || main === (await siteLabel(undefined))
+  const isOfProject = async () => file.name === undefined || main === (await mainLabel(undefined))
   const encrypt = options.encrypt || (file.encrypt === true && (await isOfProject()))
   const namedPaths = file.smokeTest?.length && !encrypt && (await isOfProject()) ? file.smokeTest : undefined
   const site = options.build &&
