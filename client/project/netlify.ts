@@ -89,8 +89,10 @@ const eventName = new RegExp(
   '^(deploy-(building|succeeded|failed|deleted|locked|unlocked)|split-test-(activated|deactivated|modified)|' +
     'submission-created|identity-(validate|signup|login|modified|deleted))$',
 )
-const eventHandler =
-  /^(deploy(Building|Succeeded|Failed|Deleted|Locked|Unlocked)|formSubmitted|user(Validate|Signup|Login|Modified|Deleted))$/
+const eventHandler = new RegExp(
+  '^(deploy(Building|Succeeded|Failed|Deleted|Locked|Unlocked)|formSubmitted|' +
+    'user(Validate|Signup|Login|Modified|Deleted))$',
+)
 const noEvents = 'Only Netlify sends this event: remove the code.'
 const frameworkFile = '.netlify/v1/config.json'
 const webForm = 'Export a default function that takes a Request and returns a Response.'

@@ -1,4 +1,4 @@
-// Turns a project for Vercel into a site: the rules of its configuration, and the functions in `api/` that take a Request.
+// Turns a project for Vercel into a site: its rules, and the functions in `api/` that take a Request.
 
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
