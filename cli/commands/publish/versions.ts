@@ -12,7 +12,7 @@ import { findEdges, type NetworkOptions } from '../../../client/io/find-network.
 import { listPreviews } from '../../../client/io/preview-list.ts'
 import type { Network } from '../../../client/network/network-profile.ts'
 import { commitSubjects } from '../../../client/project/git-source.ts'
-import { siteLabel } from '../../../client/project/read-project.ts'
+import { chosenEnvironment, siteLabel } from '../../../client/project/read-project.ts'
 import { compareVersions, type SiteTree } from '../../../client/publish/compare-versions.ts'
 import { requireVersion, versionAt, versionIn } from '../../../client/publish/find-version.ts'
 import { hashFiles } from '../../../client/publish/hash-folder.ts'
@@ -134,7 +134,7 @@ async function sourceTexts(sources: readonly VersionSource[]): Promise<string[]>
 /** Reads a folder as `inxt publish` does. */
 async function siteIn(typed: string) {
   const { prepareFolder } = await import('../../../client/project/folder-request.ts')
-  const { file, project, folder } = await openProject(typed, '')
+  const { file, project, folder } = await openProject(typed, '', { env: chosenEnvironment() })
   return { ...(await prepareFolder(project, folder, { skipUnsupported: true })), ignore: file.ignore ?? [] }
 }
 
