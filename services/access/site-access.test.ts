@@ -55,6 +55,16 @@ test('a deploy key has the scopes of its record, and all of them without a recor
   assert.equal(mayReadLogs(), false)
 })
 
+test('a deploy key with the scope secrets may choose trusted edges, but change no secret', async () => {
+  const { texts, access } = createWorld()
+  texts.set(scopesKey('key'), formatScopes(['logs']))
+  await assert.rejects(access.require('key', 'trust', 'shop'), /lacks the scope "secrets"/)
+  texts.set(scopesKey('key'), formatScopes(['secrets']))
+  await access.refresh()
+  assert.ok((await access.require('key', 'trust', 'shop'))())
+  await assert.rejects(access.require('key', 'secrets', 'shop'), /cannot change the secrets/)
+})
+
 test('only a private network takes an upload for a free name, and only from those who may register it', async () => {
   const team = new Team()
   for (const account of ['ada', 'bob'])
