@@ -21,6 +21,6 @@ export async function openPartners(
   const wire = openWire(host)
   const partnerships = await Partnerships.open(host)
   const partners = await feature?.openStandby(host, { ...parts, partnerships, wire })
-  await watchEpoch(host, partnerships, wire, possibleEdges)
-  return { partners, epochs: epochRoute(partnerships) }
+  const notices = await watchEpoch(host, partnerships, wire, possibleEdges)
+  return { partners, epochs: { ...epochRoute(partnerships), ...notices } }
 }

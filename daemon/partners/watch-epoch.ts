@@ -1,4 +1,4 @@
-// Asks partners and other edges whether a restore has replaced this edge, and stops it then (docs/design/backups.md).
+// Stops this edge if a restore has replaced it, and tells those that it has replaced (docs/design/backups.md).
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
@@ -7,6 +7,7 @@ import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import { publicEdgeAddress } from '../../config/public-ports.ts'
+import type { Routes } from '../../edge/dependencies.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
@@ -19,6 +20,7 @@ import type { BaseHost } from '../../services/host.ts'
 import { type Epoch, partnerApi, partnerLimits } from '../../services/partners/api.ts'
 import { readEpochState } from '../../services/partners/epochs/epoch-file.ts'
 import { findSuccessor, requireNoSuccessor, reviewEpoch } from '../../services/partners/epochs/own-epoch.ts'
+import { noticePause, noticeRoute, sendNotices } from '../../services/partners/epochs/replacement-notices.ts'
 import { askForEpochs, epochTimeoutMs } from '../../services/partners/io/ask-for-epochs.ts'
 import { callPartner, type PartnerWire } from '../../services/partners/partner-wire.ts'
 import type { Partnerships } from '../../services/partners/partnerships.ts'
@@ -40,13 +42,16 @@ export async function refuseReplacedEdge(context: EdgeContext, registry: Registr
   await requireNoSuccessor(server, heard)
 }
 
-/** Resolves when the partners have answered once, or the time is up. Faults: state/replaced, state/copied. */
+/**
+ * Returns the route for a successor when the partners have answered once, or the time is up. Faults: state/replaced,
+ * state/copied.
+ */
 export async function watchEpoch(
   host: BaseHost,
   partnerships: Partnerships,
   wire: PartnerWire,
   possibleEdges: PossibleEdges | undefined,
-): Promise<void> {
+): Promise<Routes> {
   const { settings, folder, registry, peers, log } = host
   const server = { folder, address: settings['edge.address'], peerKey: peerKeyOf(peers.self) }
   const review = async (otherEdges: number): Promise<void> => {
@@ -84,6 +89,13 @@ export async function watchEpoch(
   }
   askUnknownEdges().catch(onError)
   host.stack.defer(startInterval(unknownEdgesMs, askUnknownEdges, onError))
+
+  let noticeMs = noticePause.minMs
+  const tellPredecessors = async (): Promise<void> => {
+    if (!host.mayBeTestRestore()) noticeMs = await sendNotices(server, peers.sign, host.date())
+  }
+  host.stack.defer(startInterval(() => noticeMs, tellPredecessors, onError))
+  return noticeRoute(server, onError)
 }
 
 /** Returns what the hosts of this team say of its edges, unverified. */

@@ -68,6 +68,11 @@ export const epoch = v.object({
   signature: hex(64),
 })
 
+const replacementNotice = v.object({
+  epoch,
+  signature: about(hex(64), 'By the same identity, over the number and the address of the recipient.'),
+})
+
 export const amounts = v.object({
   diskBytes: wholeNumber,
   trafficBytes: about(wholeNumber, 'Sent to visitors in a calendar month (UTC).'),
@@ -448,6 +453,16 @@ export const partnerApi = defineRoutes({
     body: v.object({ peerKeys: listUpTo(hex(32), partnerLimits.edgesMax) }),
     response: v.object({ epochs: listUpTo(epoch, partnerLimits.edgesMax) }),
   },
+  replaced: {
+    method: 'POST',
+    path: '/inxt/partner/replaced',
+    summary: 'Stops this edge if a restore with its identity has replaced it.',
+    caller: 'anybody',
+    rate: { perS: 5, burst: 20 },
+    bytesMax: 1024,
+    body: replacementNotice,
+    response: v.object({}),
+  },
   ready: {
     method: 'GET',
     path: '/inxt/partner/ready',
@@ -472,6 +487,7 @@ export const partnerApi = defineRoutes({
 
 export type PartnerEdge = Infer<typeof partnerEdges>[number]
 export type Epoch = Infer<typeof epoch>
+export type ReplacementNotice = Infer<typeof replacementNotice>
 export type PartnerWebhook = Infer<typeof partnerWebhook>
 export type BackupLabel = Infer<typeof backupLabel>
 export type Offer = Infer<typeof offer>

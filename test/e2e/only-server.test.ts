@@ -10,7 +10,7 @@ import { askEpoch } from '../../client/io/ask-epoch.ts'
 import { edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { followEdges } from '../../registry-contract/built-in/io/follow-edges.ts'
 import { partnerApi } from '../../services/partners/api.ts'
-import { readEpochState } from '../../services/partners/epochs/epoch-file.ts'
+import { readEpochState, writeEpochState } from '../../services/partners/epochs/epoch-file.ts'
 import { resumePrivateEdge, runInxt, startInxt, startPrivateEdge } from '../harness/launcher.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
@@ -55,17 +55,28 @@ test('the restore says what is lost, and the old server stops when it returns', 
   })
 
   const words = ['edge', '--data', oldData, '--config', join(oldData, 'edge.json')]
-  const returned = stack.use(startInxt(words, launch))
-  assert.equal(
-    await until('the old server stops', 60_000, async () => returned.child.exitCode ?? undefined),
-    replacedExitCode,
-  )
-  assert.match(returned.output(), /replaced by a restore at 127\.0\.77\.2/)
-  assert.equal(successor.child.exitCode, null)
+  const withoutParent = [...words, '--set', 'domains.roots=127.0.77.54']
+  async function assertStops(command: string[]): Promise<void> {
+    const returned = stack.use(startInxt(command, launch))
+    assert.equal(
+      await until('the old server stops', 60_000, async () => returned.child.exitCode ?? undefined),
+      replacedExitCode,
+    )
+    assert.match(returned.output(), /replaced by a restore at 127\.0\.77\.2/)
+    assert.equal(successor.child.exitCode, null)
+  }
+  await assertStops(withoutParent)
+  const { code, stdout } = await inxt(`edge backup - --data ${oldData}`)
+  assert.deepEqual([code, stdout], [replacedExitCode, ''])
 
-  // Without the parent zone, the old server cannot know. A command that finds both prefers the new one.
+  // If the new server cannot reach the old one, the parent zone names it.
+  await writeEpochState(newData, { ...(await readEpochState(newData)), predecessors: [] })
   await rm(join(oldData, 'epoch.json'))
-  const unaware = stack.use(startInxt([...words, '--set', 'domains.roots=127.0.77.54'], launch))
+  await assertStops(words)
+
+  // Without either, the old server cannot know. A command that finds both prefers the new one.
+  await rm(join(oldData, 'epoch.json'))
+  const unaware = stack.use(startInxt(withoutParent, launch))
   await unaware.printed(/edge serves/)
   const { peerKey } = (await readEpochState(newData)).own!
   const known = [oldAddress, newAddress].map(address => ({ address, httpPort: 80, peerKey }))

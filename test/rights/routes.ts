@@ -46,7 +46,7 @@ export const otherPaths = {
     /inxt/partner/sites/<site>/<cid> /inxt/failing-origins`),
   'public, about the edges': paths(`
     /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned
-    /v1/machines /routing/v1/peers/<id> /inxt/partner/ready /inxt/partner/epochs`),
+    /v1/machines /routing/v1/peers/<id> /inxt/partner/ready /inxt/partner/epochs /inxt/partner/replaced`),
   'public, about a name or a hash that the caller knows': paths(`
     /inxt/dns /inxt/probe /inxt/why /inxt/receipts/<name> /inxt/following/<name> /inxt/domains/<domain>/delegation
     /v1/apps/<name> /inxt/apps/<name> /v1/services/<domain>

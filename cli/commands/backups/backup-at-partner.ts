@@ -16,7 +16,7 @@ import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.t
 import { backupsFolder } from '../../../services/partners/io/backup-files.ts'
 import { openWire } from '../../../services/partners/io/open-wire.ts'
 import { uploadBackup } from '../../../services/partners/io/upload-backup.ts'
-import { refuseTestRestore } from './protect-backups.ts'
+import { refuseCopy } from './protect-backups.ts'
 import { partnersWithKey } from './saved-partners.ts'
 
 const timeout = 12 * 3_600_000
@@ -28,7 +28,7 @@ const printedError = v.pipe(
 
 export async function backUpAtPartner(typed: string, source: BackupSource): Promise<AddedBackup> {
   const { data, settings } = source
-  await refuseTestRestore(source)
+  await refuseCopy(source)
   const owned = (await partnersWithKey(data, typed))[0]!
   await using stack = new AsyncDisposableStack()
   const file = join(stack.use(await openScratchFolder()).path, 'backup')

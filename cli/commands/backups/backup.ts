@@ -2,9 +2,9 @@
 
 import { fstatSync } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
+import { basename, dirname, resolve } from 'node:path'
 import { sizeText } from '../../../base/bytes.ts'
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { makeFolder, unwritten } from '../../../base/io/file.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
@@ -26,7 +26,7 @@ import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.t
 import { createTerminal, printJson } from '../../terminal.ts'
 import { backUpAtPartner } from './backup-at-partner.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
-import { refuseReplaced, refuseTestRestore } from './protect-backups.ts'
+import { isCopy, refuseCopy } from './protect-backups.ts'
 import { partnersWithKey } from './saved-partners.ts'
 
 interface BackupOptions extends EdgeOptions {
@@ -135,6 +135,7 @@ function mistakeIn(
 
 async function backUpToOutput(options: BackupOptions): Promise<AddedBackup> {
   const source = await sourceOf(options)
+  await refuseCopy(source)
   const output = fstatSync(process.stdout.fd)
   const folder = output.isFile() ? await realpath('/dev/stdout').then(dirname, () => source.data) : undefined
   if (folder !== undefined) await requireMounted(source.data, folder)
@@ -152,8 +153,7 @@ export async function backUpIntoCommand(pipe: string, options: BackupOptions): P
     { folder: standardStream, pipe },
     async () => {
       const source = await sourceOf(options)
-      await refuseTestRestore(source)
-      await refuseReplaced(source)
+      await refuseCopy(source)
       const backup = await pipeIntoCommand(pipe, async write => {
         const written = await streamBackup(write, source)
         if (written.lost.length === 0) return written
@@ -176,7 +176,9 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   if (keep === undefined && !typed.endsWith('/') && !present?.isDirectory()) {
     // The name may be that of a folder on a disk that is not mounted.
     if (present === undefined) await requireMounted((await sourceOf(options)).data, path)
-    if (present?.isFile()) await refuseReplaced(await sourceOf(options), path)
+    // Even a new file would pass for the newest backup, as in a job that puts the date into its name.
+    if (present !== undefined || !basename(path).includes('copy'))
+      await refuseCopy(await sourceOf(options), present?.isFile() ? path : undefined)
     // The earlier archive may have the only copy of what this one lacks.
     const ifIncomplete = present === undefined ? path : path.replace(/\.tar\.gz$/, '') + incompleteEnd
     return intoFolder(dirname(path), options, async source => ({
@@ -188,11 +190,8 @@ export async function backUp(typed: string, options: BackupOptions): Promise<Add
   return recordingResult(options.data ?? (await sourceOf(options)).data, { folder: path }, () =>
     intoFolder(path, options, async source => {
       const { earlier } = await listBackups(path, source.peer, false)
-      const isReplaced = await refuseReplaced(source, earlier.at(-1)).then(
-        () => false,
-        error => isFault(error, 'state/replaced') || Promise.reject(error),
-      )
-      return addBackup({ folder: path, peer: source.peer, keep, isReplaced }, source)
+      const into = { folder: path, peer: source.peer, keep, isCopy: await isCopy(source, earlier.at(-1)) }
+      return addBackup(into, source)
     }),
   )
 }

@@ -68,14 +68,14 @@ export async function requireSuccessorGone(
 }
 
 /** Lets the edge of a folder outrank all others with its identity. Call `requireSuccessorGone` first. */
-export async function claimRole(data: string): Promise<void> {
+export async function claimRole(data: string, predecessors: readonly EdgeEndpoint[] = []): Promise<void> {
   if ((await readSuccessor(data)) !== undefined) {
     // Secondaries have seen the raised serials of the successor.
     const addresses = (await readNetwork(data)).addresses!
     const author = serverAuthor(data, addresses, file => readPassphrase({}, file))
     await raiseSerials(data, networkIdOf(addresses), Date.now(), author)
   }
-  await requestEpoch(data)
+  await requestEpoch(data, { predecessors })
 }
 
 /** Throws Fault state/copied unless the folder is the edge that a private network has at `registered`. */

@@ -27,8 +27,8 @@ export const olderStateWarning = (date: string): string =>
   'records at the registrar, or validating resolvers cannot resolve those zones.'
 
 export const oldServerWarning =
-  'keep the old server switched off. If it returns, it accepts changes and makes backups until it learns of this ' +
-  'restore, usually from the parent zone. Those changes never reach this server.'
+  'keep the old server switched off. If it returns, it accepts changes and makes backups until this server ' +
+  'reaches it, or it finds this one in the parent zone. Those changes never reach this server.'
 
 export const dailyDataLines = (date: string): string[] => [
   `Databases, stored values, buckets, volumes and previews are as of ${timeOf(date)}.`,

@@ -13,7 +13,7 @@ import { isLastArchive } from '../../../services/backups/io/destinations.ts'
 import { writeRestoreMark } from '../../../services/chain/restore-mark.ts'
 import { readSuccessor, writeEpochState } from '../../../services/partners/epochs/epoch-file.ts'
 import { signEpoch } from '../../../services/partners/epochs/epochs.ts'
-import { backUp, backUpIntoCommand } from './backup.ts'
+import { backUp, backUpIntoCommand, edgeBackup } from './backup.ts'
 import { restoreBackup } from './testing-restore.ts'
 
 async function makeServers(t: TestContext) {
@@ -67,25 +67,34 @@ test('a server that cannot read its epoch fails, and does not take itself for re
   await assert.rejects(backUp(at('all'), old), { code: 'config/unreadable' })
 })
 
-test('the original does not overwrite the archive of its successor, but can write a new one', async t => {
+test('the original does not overwrite the archive of its successor, but can write a copy', async t => {
   const { at, old, restored } = await makeServers(t)
   for (const server of [old, old, restored, restored]) await backUp(at('one.tar.gz'), server)
   const archive = await readFile(at('one.tar.gz'))
   await assert.rejects(backUp(at('one.tar.gz'), old), { code: 'state/replaced' })
   assert.deepEqual(await readFile(at('one.tar.gz')), archive)
-  const { file } = await backUp(at('rescued.tar.gz'), old)
+  const { file } = await backUp(at('copy.tar.gz'), old)
   const { doubts } = await restoreBackup(file, { data: at('third') })
   assert.match(`${doubts}`, /replaced server, and lacks all changes made at 127\.0\.0\.9/)
 })
 
-test('neither a replaced server nor a test restore runs the command of --pipe', async t => {
+test('neither a replaced server nor a test restore writes a backup that could pass for the newest', async t => {
   const { at, old, restored, epoch } = await makeServers(t)
   const pipe = `cat >${at('piped')}`
   await writeEpochState(old.data, { successor: epoch })
   await assert.rejects(backUpIntoCommand(pipe, old), { code: 'state/replaced' })
   await writeRestoreMark(restored.data, { address: '127.0.0.8', httpPort: 80, wasRunning: false })
   await assert.rejects(backUpIntoCommand(pipe, restored), /a test restore must not replace/)
-  assert.equal(existsSync(at('piped')), false)
+  for (const [server, code] of [
+    [old, 'state/replaced'],
+    [restored, 'input/invalid'],
+  ] as const) {
+    const refusal = { code, hint: /"copy" in its name/ }
+    await assert.rejects(backUp(at('monday.tar.gz'), server), refusal)
+    await assert.rejects(edgeBackup(undefined, { ...server, partner: 'cdn.test', json: true }), refusal)
+    assert.match((await backUp(at('all'), server)).file, /-copy-/)
+  }
+  assert.deepEqual([existsSync(at('piped')), existsSync(at('monday.tar.gz'))], [false, false])
   await writeRestoreMark(restored.data, undefined)
   await backUpIntoCommand(pipe, restored)
   assert.equal(existsSync(at('piped')), true)

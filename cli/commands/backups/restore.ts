@@ -12,6 +12,7 @@ import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
+import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { recordDestination } from '../../../services/backups/io/destinations.ts'
 import { refusedCopy } from '../../../services/backups/io/restored-copy.ts'
 import { readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
@@ -253,13 +254,13 @@ async function confirmCopy(options: RestoreOptions & { json: boolean }): Promise
   const isRunning = (await lockOwner(data)) !== undefined
   const { settings } = await readSettingsFile(pathsOf(options).config)
   const own = isRunning ? settings['edge.address'] : undefined
-  await requireSuccessorGone(data, settings, own)
+  const address = await requireSuccessorGone(data, settings, own)
   if (original !== undefined) {
     await requireOriginalGone(data, original, own)
     await confirmMissingEngine(await findMissingEngine(data, settings))
     await writeRestoreMark(data, undefined)
   }
-  await claimRole(data)
+  await claimRole(data, address === undefined ? [] : [{ ...publicEdgeAddress(settings), address }])
   if (options.json) return printJson({ data, isStarted: isRunning })
   const next = isRunning ? '' : ' Start it, in a private network with `sudo inxt edge join`.'
   createTerminal().line(`\n  The edge in ${data} replaces its original.${next}\n`)

@@ -6,7 +6,6 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { readClockFile } from '../../../base/io/clock-file.ts'
 import { readMarks } from '../../../base/io/damage-marks.ts'
 import { unreadable } from '../../../base/io/file.ts'
-import { readOriginal } from '../../chain/restore-mark.ts'
 import { readArchive } from './archive.ts'
 import { saveOrder, sortBackups } from './backup-order.ts'
 import { readSchedule, resultOf, type Schedule, writeSchedule } from './schedule.ts'
@@ -18,8 +17,8 @@ export interface BackupFolder {
   readonly peer: string
   /** Number of backups to retain; undefined keeps all. */
   readonly keep: number | undefined
-  /** Whether a restore has replaced this server. */
-  readonly isReplaced?: boolean
+  /** A test restore or a replaced server may have the folder of the real one, and must not displace its archives. */
+  readonly isCopy?: boolean
 }
 
 export interface AddedBackup extends Backup {
@@ -48,11 +47,9 @@ export async function listBackups(folder: string, peer: string, isCopy: boolean)
  * but never the newest one that passes its check.
  */
 export async function addBackup(
-  { folder, peer, keep, isReplaced }: BackupFolder,
+  { folder, peer, keep, isCopy = false }: BackupFolder,
   source: BackupSource,
 ): Promise<AddedBackup> {
-  // A test restore or a replaced server may have the folder of the real one, and must not displace the archives there.
-  const isCopy = isReplaced || (await readOriginal(source.data)) !== undefined
   const { prefix, note, earlier } = await listBackups(folder, peer, isCopy)
   const end = source.keys === undefined ? '' : '.age'
   const deleted: string[] = []

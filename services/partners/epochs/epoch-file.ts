@@ -18,8 +18,12 @@ const schema = v.object({
   team: v.optional(wholeNumber),
   /** The epoch that has stopped this edge. */
   successor: v.optional(epoch),
+  /** The servers that this edge has replaced, the latest first. */
+  predecessors: v.optional(v.array(v.object({ address: v.string(), httpPort: wholeNumber }))),
 })
 type EpochState = Infer<typeof schema>
+
+const predecessorsMax = 8
 
 const fileIn = (folder: string): string => join(folder, 'epoch.json')
 
@@ -34,8 +38,17 @@ export function writeEpochState(folder: string, state: EpochState): Promise<void
 }
 
 /** Makes the edge raise its epoch as soon as it runs and is no test restore. */
-export async function requestEpoch(folder: string, more?: Pick<EpochState, 'restoredFrom'>): Promise<void> {
-  await writeEpochState(folder, { ...(await readEpochState(folder)), ...more, isDue: true })
+export async function requestEpoch(
+  folder: string,
+  more?: Pick<EpochState, 'restoredFrom' | 'predecessors'>,
+): Promise<void> {
+  const state = await readEpochState(folder)
+  const predecessors = [more?.predecessors ?? [], state.predecessors ?? []]
+    .flat()
+    .filter((one, i, all) => all.findIndex(({ address }) => address === one.address) === i)
+    .map(({ address, httpPort }) => ({ address, httpPort }))
+    .slice(0, predecessorsMax)
+  await writeEpochState(folder, { ...state, ...more, predecessors, isDue: true })
 }
 
 /** Returns the epoch that keeps the edge of a folder from starting. */
@@ -48,7 +61,8 @@ export function replacedBy({ address }: Epoch, folder: string): Fault {
   return new Fault('state/replaced', `this server was replaced by a restore at ${address}`, {
     meaning: `Only one of them can act for the team, so this edge does not run. Its data stays in ${folder}.`,
     hint:
-      'Leave it off. To rescue what it accepted after the backup, run `sudo inxt edge backup` with a new file, ' +
+      'Leave it off. To rescue what it accepted after the backup, run `sudo inxt edge backup` with a new file ' +
+      'that has "copy" in its name, ' +
       'and then `inxt edge contents` and `inxt edge extract`. ' +
       `To return to this server and lose the changes made at ${address}, stop the edge there, ` +
       `run \`sudo inxt edge restore --original-is-gone --data ${folder}\` here, and start this edge.`,

@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { toHex } from '../../../base/bytes.ts'
 import { testKey } from '../../../overlay/testing-peers.ts'
 import { TestNetwork } from '../../testing-host.ts'
-import type { Epoch } from '../api.ts'
+import type { Epoch, ReplacementNotice } from '../api.ts'
 import { Partnerships } from '../partnerships.ts'
 import { readEpochState, requestEpoch } from './epoch-file.ts'
 import { epochField, signEpoch, storeEpochs } from './epochs.ts'
 import { findSuccessor, reviewEpoch } from './own-epoch.ts'
+import { sendNotices, signNotice, takeNotice } from './replacement-notices.ts'
 import { requireEpoch } from './require-epoch.ts'
 
 const replaced = { code: 'state/replaced' }
@@ -40,7 +45,7 @@ async function start(
     await review(...heard)
     return (await readEpochState(folder)).own!
   }
-  return { folder, review, confirm }
+  return { folder, server, review, confirm }
 }
 
 test('a replaced server stays stopped without contact, until its operator takes the role back', async t => {
@@ -111,6 +116,45 @@ test('the other servers of a team take on the epoch of a restored one, but not f
   await restored.confirm()
   await other.review()
   assert.deepEqual(await readEpochState(other.folder), { team: 1000 })
+})
+
+test('a notice stops a server only if its own identity has signed it for this address', async t => {
+  const { server, confirm } = await start(t, '192.0.2.1', { date: 2000 })
+  await confirm()
+  const [later, earlier] = [epochOf(1, '192.0.2.3', 5000), epochOf(1, '192.0.2.3', 1000)]
+  const { sign } = testKey(1)
+  const harmless = {
+    'a public epoch': { epoch: later, signature: later.signature },
+    'by a stranger': signNotice(later, server.address, testKey(2).sign),
+    'for another address': signNotice(later, '192.0.2.7', sign),
+    'of an earlier restore': signNotice(earlier, server.address, sign),
+    'with an exchanged epoch': { ...signNotice(earlier, server.address, sign), epoch: later },
+  }
+  for (const [what, notice] of Object.entries(harmless))
+    await assert.doesNotReject(takeNotice(server, notice), what)
+  await assert.rejects(takeNotice(server, signNotice(later, server.address, sign)), replaced)
+})
+
+test('a confirmed restore keeps telling its original, and a test restore of its backup tells nobody', async t => {
+  const notices: ReplacementNotice[] = []
+  await using listener = createServer(async (request, response) => {
+    notices.push((await json(request)) as ReplacementNotice)
+    response.setHeader('connection', 'close').end('{}')
+  })
+  await once(listener.listen(0, '127.0.0.1'), 'listening')
+  const predecessors = [{ address: '127.0.0.1', httpPort: (listener.address() as AddressInfo).port }]
+  const [restored, drill] = [await start(t, '192.0.2.3'), await start(t, '192.0.2.4')]
+  await requestEpoch(restored.folder, { predecessors })
+  const send = ({ server }: typeof drill, date = 1000) => sendNotices(server, testKey(1).sign, date)
+  await send(restored)
+  await restored.confirm()
+  await cp(restored.folder, drill.folder, { recursive: true })
+  await requestEpoch(drill.folder)
+  await send(drill)
+  assert.equal(notices.length, 0)
+
+  assert.deepEqual([await send(restored), await send(restored, 1e12)], [1000, 600_000])
+  await assert.rejects(takeNotice((await start(t, '127.0.0.1')).server, notices[1]!), replaced)
 })
 
 test('a host refuses lower epochs', async () => {

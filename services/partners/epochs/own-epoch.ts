@@ -56,7 +56,8 @@ export async function reviewEpoch(
     const passed = [state.own, state.successor, ...newestEpochs(known)].map(one => (one?.number ?? 0) + 1)
     // The date orders two restores that know nothing of each other.
     const number = Math.max(Math.floor(date()), ...passed)
-    state = { own: signEpoch({ peerKey, address, number }, peers.sign), team: number }
+    const own = signEpoch({ peerKey, address, number }, peers.sign)
+    state = { own, team: number, predecessors: state.predecessors }
     await writeEpochState(folder, state)
   }
   // What a partner says of other edges is not stored: a server that the team has left behind must stay refused.

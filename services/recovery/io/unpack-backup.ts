@@ -120,7 +120,10 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   await rm(join(unpacked, 'edge.json'), { force: true })
   await writeRestoreMark(unpacked, original)
   const compared = [...partners.active.filter(one => !others.includes(one)), ...ahead, ...silent]
-  await requestEpoch(unpacked, { restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])) })
+  await requestEpoch(unpacked, {
+    restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])),
+    predecessors: [original, ofBackup],
+  })
   if (manifest.volumes.length > 0 && !backupParts.some(part => part.addVolumes))
     throw new Fault('input/invalid', 'the backup has volumes, and this program was built without containers')
   for (const part of backupParts) await part.restore?.(stage, manifest, settings)
