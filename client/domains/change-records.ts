@@ -28,7 +28,7 @@ import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
 import { zoneOpener } from './served-records.ts'
 import { addedSubdomainsOf, cutsOf, subdomainsOf } from './subdomains.ts'
-import { requireMailOfOthers } from './zone-mail.ts'
+import { requireCachedMailKept, requireMailOfOthers } from './zone-mail.ts'
 
 export interface ChangeRequest extends DomainRequest {
   /** Return the diff and warnings without changing anything. */
@@ -189,6 +189,7 @@ async function requireMailAfter(session: DomainSession, draft: Draft): Promise<v
     requireMailKept({ ...change, before: [...before, ...cuts], after: [...after, ...cuts] })
   }
   await requireMailOfOthers(session, before, after)
+  await requireCachedMailKept(session, change, draft)
 }
 
 /** Fault input/invalid if the draft gives a name a second SPF, DKIM or DMARC record. */

@@ -234,11 +234,17 @@ export class RemoteZone {
 
   /** Returns a draft with the edit, which may run twice. Its writes rely on no unverified data of other operators. */
   async draft(edit: Edit): Promise<Draft> {
-    const draft = new Draft(this.#log)
+    const [draft, part] = [new Draft(this.#log), this.#part]
     await edit(draft)
-    if (this.#part === undefined || (await this.#isConfirmed(this.#part, draft))) return draft
-    await this.#readAll()
+    if (part === undefined || (this.#part && (await this.#isConfirmed(part, draft)))) return draft
+    await this.wholeLog()
     return this.draft(edit)
+  }
+
+  /** Reads what an excerpt lacks. An edit that calls it runs again. Faults as `open`. */
+  async wholeLog(): Promise<ChangeLog> {
+    if (this.#part !== undefined) await this.#readAll()
+    return this.#log
   }
 
   /** A write repeats the records that stay, so an invented record in an excerpt would get the author's signature. */

@@ -21,6 +21,8 @@ export interface ServedRecords {
   readonly sets: readonly RecordSet[]
   /** Zone file that the edges serve instead of the log's record sets. */
   readonly file: PublishedFile | undefined
+  /** The changes that led to `sets`, as far as the log has them. */
+  readonly history?: ChangeLog['changes']
 }
 
 /** Returns the zone file that the chain names for a site. Faults: chain/*. */
@@ -40,7 +42,7 @@ export async function servedRecords(
   edges: readonly EdgeEndpoint[],
   onChain: () => Promise<PublishedFile | undefined>,
 ): Promise<ServedRecords> {
-  if (log?.hasZone) return { sets: log.recordSets(), file: undefined }
+  if (log?.hasZone) return { sets: log.recordSets(), file: undefined, history: log.changes }
   const root = log?.settings.published
   const found = await (root ? readPublishedFile(edges, root) : onChain())
   const file = (found?.zone ?? domain) === domain ? found : undefined

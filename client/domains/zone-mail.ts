@@ -1,9 +1,10 @@
-// Gives the mail guard the MX records that a zone does not show: those at its previous provider, and those of the
-// team's other domains, which may name a host of the zone that changes.
+// Gives the mail guard the MX records that a zone does not show: its former ones, those at its previous provider, and
+// those of the team's other domains, which may name a host of the zone that changes.
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import type { Draft } from '../../resolver/changes/draft.ts'
 import { type RecordSet, setsOfRecords } from '../../resolver/changes/record-sets.ts'
 import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
 import { types } from '../../resolver/wire/codes.ts'
@@ -11,10 +12,11 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
-import { otherServersOf, type Parent } from './ask-parent.ts'
+import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
+import { requireFormerMailKept, requireServedMailKept } from './cached-mail.ts'
 import type { DomainSession } from './domain-session.ts'
 import { requireReadable, uncheckedMail } from './guard-domain.ts'
-import { endedServers, requireMailKept, requireOtherMailKept } from './guard-mail.ts'
+import { endedServers, type MailChange, requireMailKept, requireOtherMailKept } from './guard-mail.ts'
 import { openZone } from './open-zone.ts'
 import { askServers } from './scan-zone.ts'
 import { fileOnChain, type ServedRecords, servedRecords } from './served-records.ts'
@@ -32,15 +34,39 @@ const mailHostsMax = 16
 /** Checks the records that replace a whole zone. Faults: dns/drops-mail, content/missing. */
 export async function requireMailInZone(
   zone: ChangingZone,
-  { sets, file }: ServedRecords,
+  { sets, file, history = [] }: ServedRecords,
   parent: Parent | undefined,
   after: readonly RecordSet[],
 ): Promise<void> {
   const { domain, network } = zone
   requireReadable(domain, file, uncheckedMail)
-  const before = [...sets, ...(parent ? await mailElsewhere(domain, parent) : [])]
-  requireMailKept({ domain, network, before, after })
+  const elsewhere = parent ? await mailElsewhere(domain, parent) : []
+  const before = [...sets, ...elsewhere]
+  const change = { domain, network, before, after }
+  requireMailKept(change)
   await requireMailOfOthers(zone, before, after)
+  if (endedServers(change).size === 0) return
+  // Nobody has asked the edges for a domain that is not delegated to them.
+  const isServed = parent === undefined || !parent.isClear || parent.isDelegated
+  requireServedMailKept(change, isServed ? before : elsewhere)
+  if (isServed) requireFormerMailKept(change, history, Date.now())
+}
+
+/** Checks an edit against the records that resolvers may still have. Fault dns/drops-mail. */
+export async function requireCachedMailKept(
+  { zone }: Pick<DomainSession, 'zone'>,
+  change: MailChange,
+  draft: Draft,
+): Promise<void> {
+  if (endedServers(change).size === 0) return
+  // A removal is too common to read a large zone for. An excerpt has the last change of the domain's own MX records.
+  if (draft.writes().every(({ after }) => after.length === 0))
+    return requireFormerMailKept(change, draft.log.changes, Date.now())
+  const log = await zone.wholeLog()
+  if (log !== draft.log) return
+  requireFormerMailKept(change, log.changes, Date.now())
+  if (draft.entriesOf('@', 'MX').length === 0) return
+  requireServedMailKept(change, await mailElsewhere(change.domain, await askParent(zone.answering, log.id)))
 }
 
 /**

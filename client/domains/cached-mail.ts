@@ -1,0 +1,113 @@
+// Refuses changes that break the mail for resolvers that still have former records, which they keep for the TTL.
+
+import { Fault, isFault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
+import type { Change } from '../../resolver/changes/change.ts'
+import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
+import { spfHosts } from '../../resolver/zone/spf.ts'
+import { hostOf } from './guard-domain.ts'
+import { type MailChange, requireMailKept } from './guard-mail.ts'
+import { timeText } from './zone-keys.ts'
+
+const minuteMs = 60_000
+
+/** Checks the records that the changes in `history` have replaced. Fault dns/drops-mail. */
+export function requireFormerMailKept(
+  change: MailChange,
+  history: readonly Pick<Change, 'at' | 'writes'>[],
+  now: number,
+): void {
+  const former = history.flatMap(({ at, writes }) =>
+    writes.flatMap(({ name, type, before: entries = [] }) => {
+      const set = { name, type, entries }
+      const untilAt = at + 1000 * ttlOf(set)
+      return untilAt > now ? { set, untilAt } : []
+    }),
+  )
+  const isWanted = leadsToServer(change)
+  const byEnd = Map.groupBy(
+    former.filter(({ set }) => isWanted(set)),
+    ({ untilAt }) => untilAt,
+  )
+  // A resolver may have several of them. The latest end at which the mail breaks is the time to wait for.
+  let cached: RecordSet[] = []
+  for (const [untilAt, group] of [...byEnd].sort(([a], [b]) => b - a)) {
+    cached = cached.concat(group.map(({ set }) => set))
+    const harm = harmWith(change, cached)
+    if (harm === undefined) continue
+    const time = timeText(60 * Math.ceil(untilAt / minuteMs))
+    throw refusal(
+      `resolvers may have former records until ${time}. For them, ${harm}`,
+      `Repeat this change from ${time} on.`,
+    )
+  }
+}
+
+/**
+ * Checks a change that gives a host to a site against `served`, the records that resolvers get until then, from the
+ * edges or from the previous provider. Fault dns/drops-mail.
+ */
+export function requireServedMailKept(change: MailChange, served: readonly RecordSet[]): void {
+  const present = new Map(change.after.map(set => [setKey(set), dataOf(set)]))
+  const isWanted = leadsToServer(change)
+  const replaced = served.filter(set => isWanted(set) && present.get(setKey(set)) !== dataOf(set))
+  if (replaced.length === 0) return
+  // Providers invent hosts for mail, which no export has. So a host that only disappears is no reason to refuse.
+  const names = new Set(change.after.map(({ name }) => name))
+  const gone = change.before.filter(({ name, type }) => !names.has(name) && addressKinds.includes(type))
+  const after = [...change.after, ...gone]
+  const harm = harmWith({ ...change, after }, replaced)
+  if (harm === undefined) return
+  const ttlS = replaced.reduce((longest, set) => Math.max(longest, ttlOf(set)), 0)
+  const records = listed([...new Set(replaced.map(set => nameOf(change, set)))])
+  throw refusal(
+    `resolvers keep the present ${records} for up to ${ttlS} s. For them, ${harm}`,
+    `First change only these records, where the domain is served now. Change the host ${ttlS} s later.`,
+  )
+}
+
+const ttlOf = ({ entries }: RecordSet): number => Math.max(0, ...entries.map(({ ttlS }) => ttlS))
+const dataOf = ({ entries }: RecordSet): string => `${entries.map(({ data }) => data).sort()}`
+const nameOf = ({ domain }: MailChange, { name, type }: RecordSet): string =>
+  `${type} record of ${hostOf(name, domain)}`
+
+/** Selects the sets that name a server. Whoever has removed all MX or SRV records of a name has given up the service. */
+function leadsToServer({ domain, after }: MailChange): (set: RecordSet) => boolean {
+  const kept = new Set(after.map(setKey))
+  return set => {
+    const { name, type, entries } = set
+    if (entries.length === 0) return false
+    if (type === 'TXT') return entries.some(({ data }) => spfHosts(hostOf(name, domain), data).length > 0)
+    return type === 'CNAME' || ((type === 'MX' || type === 'SRV') && kept.has(setKey(set)))
+  }
+}
+
+/** Returns the change as a resolver with the sets `cached` sees it. Of two with one name and type, the later counts. */
+function withCached(change: MailChange, cached: readonly RecordSet[]): MailChange {
+  const byKey = new Map(cached.map(set => [setKey(set), set]))
+  const seen = (sets: readonly RecordSet[]): RecordSet[] => [
+    ...sets.filter(set => !byKey.has(setKey(set)) && !byKey.has(setKey({ name: set.name, type: 'CNAME' }))),
+    ...byKey.values(),
+  ]
+  return { ...change, before: seen(change.before), after: seen(change.after) }
+}
+
+/** Returns undefined also for harm that needs no cache. The caller has judged that, and knows of other zones. */
+function harmWith(change: MailChange, cached: readonly RecordSet[]): string | undefined {
+  const harm = harmOf(withCached(change, cached))
+  return harm === undefined || harm === harmOf(change) ? undefined : harm
+}
+
+function harmOf(change: MailChange): string | undefined {
+  try {
+    requireMailKept(change)
+    return undefined
+  } catch (error) {
+    if (isFault(error, 'dns/drops-mail')) return error.message
+    throw error
+  }
+}
+
+function refusal(what: string, hint: string): Fault {
+  return new Fault('dns/drops-mail', what, { hint, terminalHint: 'Or use --drop-mx to accept that.' })
+}
