@@ -3,7 +3,9 @@
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { ownEdgeEndpoint } from '../../base/io/own-edge.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -17,7 +19,7 @@ import { adoptKey, type DnsKey, dnsKeysOf, keyNamed, revokeKey, serversWith } fr
 import { heldClaim } from './held-claim.ts'
 import { authorOf, openZone, teamOf, unclaimed } from './open-zone.ts'
 import { domainsAtOnce } from './own-domains.ts'
-import type { ChangeResult, Edit } from './remote-zone.ts'
+import type { ChangeResult, Edit, ZoneOptions } from './remote-zone.ts'
 
 /** No edge answered for the domains in `unread`. Faults of the chain. */
 export async function listDnsKeys(
@@ -81,10 +83,10 @@ export function adoptKeyInLog(
   wallet: Wallet,
   domain: string,
   name: string,
+  options: Pick<ZoneOptions, 'copies'> = {},
 ): Promise<ChangeResult> {
-  return change(chain, wallet, domain, `adopt the key ${name}`, draft =>
-    adoptKey(draft, name, wallet.address),
-  )
+  const edit: Edit = draft => adoptKey(draft, name, wallet.address)
+  return change(chain, wallet, domain, `adopt the key ${name}`, edit, options)
 }
 
 async function change(
@@ -93,13 +95,21 @@ async function change(
   domain: string,
   note: string,
   edit: Edit,
+  options: ZoneOptions = {},
 ): Promise<ChangeResult> {
-  const edges = await edgesInRegistry(chain)
+  const edges = await edgesWithLogs(chain)
   const held = await heldClaim(chain, await listClaims(chain, domain), wallet.address, edges)
   if (held === undefined) throw unclaimed(domain, wallet.address)
   const author = await authorOf(chain, wallet, held)
-  const zone = await openZone(chain, held.claim, edges)
+  const zone = await openZone(chain, held.claim, edges, options)
   return zone.change(author, note, edit)
+}
+
+/** A server that was restored at a new address has the zones, but registers only after the lost ones are removed. */
+async function edgesWithLogs(chain: OpenChain): Promise<EdgeEndpoint[]> {
+  const edges = await edgesInRegistry(chain)
+  const own = isPrivateNetwork(chain.addresses) ? ownEdgeEndpoint() : undefined
+  return own === undefined || edges.some(({ address }) => address === own.address) ? edges : [...edges, own]
 }
 
 /** Collects what `read` finds in the log of each domain. */
@@ -108,7 +118,7 @@ export async function fromLogs<T>(
   claims: readonly ClaimEntry[],
   read: (log: ChangeLog, claim: ClaimEntry) => Promise<T[]>,
 ): Promise<{ found: T[]; unread: string[] }> {
-  const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
+  const edges = claims.length === 0 ? [] : await edgesWithLogs(chain)
   const lists = await mapConcurrently(claims, domainsAtOnce, async claim => {
     const zone = await openZone(chain, claim, edges, { savesBytes: true }).catch(withoutFault)
     return zone && read(zone.log, claim)

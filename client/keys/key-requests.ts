@@ -1,8 +1,10 @@
 // Lists, creates and revokes API tokens, and the keys of single sites and domains.
 
 import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
 import type { Sites } from '../../registry-contract/names/team-change.ts'
 import type { Admission } from '../domains/give-secrets.ts'
+import { reportIncomplete } from '../edges/incomplete-list.ts'
 import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import type { KeySession } from './key-team.ts'
@@ -31,10 +33,14 @@ export interface KeyRequest extends KeysRequest {
   readonly edges?: Admission | undefined
 }
 
-/** Lists the keys of all kinds. Faults: wallet/*, chain/*. */
+/** Lists the keys of all kinds. Faults: net/unreachable without `onIncomplete`, wallet/*, chain/*. */
 export async function listKeys(request: KeysRequest & listing.KeyFilter): Promise<listing.KeyList> {
   const site = request.site === undefined ? undefined : await labelOf(request.site)
-  return withKeySession(request, session => listing.listKeys(session, { site, hasEnded: request.hasEnded }))
+  const filter = { site, hasEnded: request.hasEnded }
+  const list = await withKeySession(request, session => listing.listKeys(session, filter))
+  if (list.unreadDomains.length > 0)
+    reportIncomplete(request, `no edge answers with the records of ${listed(list.unreadDomains)}`)
+  return list
 }
 
 /** Creates an API token, which is stored nowhere. Faults: input/invalid, access/denied, wallet/*, chain/*. */

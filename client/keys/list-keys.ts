@@ -9,9 +9,11 @@ import type { Sites } from '../../registry-contract/names/team-change.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
 import { readRights, scopesOf } from '../access/rights.ts'
+import type { DnsKey } from '../domains/domain-keys.ts'
 import { listDnsKeys } from '../domains/list-domains.ts'
+import { ownDomains } from '../domains/own-domains.ts'
 import { inBatches } from '../edges/in-batches.ts'
-import { edgesInRegistry, listClaims } from '../edges/registry-from-edges.ts'
+import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { type OwnSite, ownSites } from '../names/own-sites.ts'
 import { followsPins } from '../publish/point-name.ts'
@@ -44,6 +46,8 @@ export interface KeyList {
   readonly keys: readonly ListedKey[]
   /** Purge keys and Redis passwords are signatures that nobody stores. The chain counts their revocations. */
   readonly revocations?: { readonly purge: number; readonly redis: number }
+  /** Domains whose DNS keys are missing, because no edge answers with them. */
+  readonly unreadDomains: readonly string[]
   /** One entry for each item that could not be read. */
   readonly warnings: readonly string[]
 }
@@ -76,20 +80,24 @@ export async function listKeys(session: KeySession, { site, hasEnded }: KeyFilte
     key.sites === 'all' ||
     key.sites.includes(site) ||
     key.domains.some(domain => sites[0]?.domains.includes(domain))
-  const warnings: string[] = []
+  const claims = (await ownDomains(chain, wallet.address)).flatMap(({ claim, label, maySee }) =>
+    sites.some(({ name }) => name === label) || (site === undefined && maySee) ? claim : [],
+  )
+  const { keys: dnsKeys, unread: unreadDomains } = await listDnsKeys(chain, claims)
+  const warnings = unreadDomains.map(domain => `the DNS keys of ${domain} could not be read`)
   const found = [
     ...(roster?.keys() ?? []).filter(isForSite).map(key => teamKey(roster!, key)),
     ...(await inBatches(sites, one => siteKeys(session, one))).flat(),
-    ...(await dnsKeys(session, roster, sites, warnings)),
+    ...dnsKeys.map(key => dnsKey(roster, key)),
   ]
   const shown = found.filter(({ state }) => hasEnded || state === 'valid')
   const keys = await withUses(session, shown, warnings)
-  if (site === undefined) return { keys, warnings }
+  if (site === undefined) return { keys, unreadDomains, warnings }
   const [purge, redis] = await Promise.all([
     readGeneration(chain, site, purgeGenerationKey),
     readGeneration(chain, site, generationKey),
   ])
-  return { keys, revocations: { purge, redis }, warnings }
+  return { keys, revocations: { purge, redis }, unreadDomains, warnings }
 }
 
 function teamKey(roster: Roster, key: TeamKey): ListedKey {
@@ -128,20 +136,9 @@ async function siteKeys({ chain }: KeySession, { name: site }: OwnSite): Promise
   return keys
 }
 
-async function dnsKeys(
-  { chain }: KeySession,
-  roster: Roster | undefined,
-  sites: readonly OwnSite[],
-  warnings: string[],
-): Promise<ListedKey[]> {
-  const wanted = sites.flatMap(({ name, domains }) => domains.map(domain => ({ name, domain })))
-  const claims = await inBatches(wanted, async ({ name, domain }) =>
-    (await listClaims(chain, domain)).flatMap(({ claim, label }) => (label === name ? claim : [])),
-  )
-  if (claims.length === 0) return []
-  const { keys, unread } = await listDnsKeys(chain, claims.flat())
-  warnings.push(...unread.map(domain => `the DNS keys of ${domain} could not be read`))
-  return keys.map(({ domain, name, names, types, maker, madeAt, isValid }) => ({
+function dnsKey(roster: Roster | undefined, key: DnsKey): ListedKey {
+  const { domain, name, names, types, maker, madeAt, isValid } = key
+  return {
     name: formatKeyName({ kind: 'dns', domain, name }),
     kind: 'dns',
     ...unknown,
@@ -151,7 +148,7 @@ async function dnsKeys(
     state: isValid ? 'valid' : 'revoked',
     madeBy: nameOf(roster, maker),
     madeAt,
-  }))
+  }
 }
 
 /** Every publication shows the key to edges too, so the chain is searched only if they know of no use. */

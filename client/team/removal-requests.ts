@@ -119,12 +119,11 @@ export function requireShownRemoval(shown: string, removal: Removal): void {
   )
 }
 
-/** An edge is often removed because edges do not answer, so that alone is no reason to ask. */
 export function needsConsent(
   plan: team.RemovalPlan & EndingServices,
   { keepsKeys }: team.RemovalChoices,
 ): boolean {
-  const unread = plan.member.role === 'edge' ? [] : [plan.unreadDomains, plan.unreadSites]
+  const unread = [plan.unreadDomains, plan.unreadSites]
   const keys = keepsKeys ? [] : [plan.keys, plan.deployKeys, plan.dnsKeys]
   return [...keys, plan.services, plan.expiringZones, plan.linkedDevices, ...unread].some(
     list => list.length > 0,

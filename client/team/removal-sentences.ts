@@ -110,7 +110,8 @@ function contentWarnings(plan: RemovalPlan, leaver: string, wording: Wording): s
     ...sentenceIf(
       wording,
       plan.unreadDomains,
-      list => `No edge answers with the records of ${list}, so its keys are not listed.`,
+      list =>
+        `No edge answers with the records of ${list}, so keys that ${leaver} made for it may end unlisted.`,
     ),
     ...plan.liveVersions.map(
       version =>

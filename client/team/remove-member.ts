@@ -235,7 +235,9 @@ export async function removeMember(
   if (choices.keepsKeys) {
     for (const account of new Set([...plan.keys, ...plan.deployKeys].map(key => key.account)))
       await wallet.send(teamCall({ kind: 'adopted', account }))
-    for (const { domain, name } of plan.dnsKeys) await adoptKeyInLog(chain, wallet, domain, name)
+    // The edge that is removed may be the only other one, and lost.
+    const copies = member.role === 'edge' ? 1 : undefined
+    for (const { domain, name } of plan.dnsKeys) await adoptKeyInLog(chain, wallet, domain, name, { copies })
   }
   if (choices.heir !== undefined)
     await grantSites(wallet, choices.heir, { sites, domains: member.domains ?? [] })

@@ -27,20 +27,33 @@ test('a list shows what is known and fails while an edge is down, until that edg
   const [{ data }, down] = [edges[0]!, edges[1]!]
   const commands = stack.adopt(startCommandProcess(), one => one.stop())
   const home = join(folder, 'client')
-  const run = (line: string) =>
-    commands.run([...line.split(' '), '--data', data], {
+  const run = (line: string, server = data) =>
+    commands.run([...line.split(' '), '--data', server], {
       HOME: home,
       XDG_CONFIG_HOME: home,
       XDG_CACHE_HOME: home,
     })
-  const succeed = async (line: string): Promise<void> => {
-    const { code, stderr } = await run(line)
+  const succeed = async (line: string, server = data): Promise<string> => {
+    const { code, stdout, stderr } = await run(line, server)
     assert.equal(code, 0, `${line}: ${stderr}`)
+    return stdout
   }
   await mkdir(join(folder, 'site'))
   await writeFile(join(folder, 'site', 'index.html'), 'shop')
   await succeed(`publish ${join(folder, 'site')} shop --yes`)
   for (const line of lists) await succeed(line)
+  await writeFile(join(folder, 'zone'), '@ 14400 MX 0 @\n@ 60 A 192.0.2.1\nmail 60 A 192.0.2.1\n')
+  await succeed(`domain add example.com ${join(folder, 'zone')} --unsigned --yes`)
+  await succeed(`key dns add example.com certbot --out ${join(folder, 'certbot.key')}`, down.data)
+  const listsKey = async () => assert.match(await succeed('key list'), /dns:example\.com\/certbot/)
+  await listsKey()
+
+  // The excerpt that a change reads lacks the first of these changes, so the guard has to read the whole log.
+  await succeed('domain dns set example.com @ MX 0 @ --ttl 1')
+  await succeed('domain dns set example.com @ MX 0 mail')
+  const { stderr } = await run('domain dns set example.com @ SITE shop')
+  const safeAt = Date.parse(/Repeat this change from (.* UTC)/.exec(stderr)?.[1] ?? stderr)
+  assert.equal(Math.round((safeAt - Date.now()) / 3_600_000), 4, stderr)
 
   process.kill((await lockOwner(down.data))!, 'SIGKILL')
   for (const line of lists) {
@@ -66,6 +79,7 @@ test('a list shows what is known and fails while an edge is down, until that edg
     assert.equal(notices.length, 1)
   }
 
-  await succeed(`network remove ${down.address} --yes`)
+  await succeed(`network remove ${down.address} --keep-keys --yes`)
   for (const line of lists) await succeed(line)
+  await listsKey()
 })

@@ -134,7 +134,7 @@ export async function keyList(
   if (options.json) return printJson(list)
   const { line, table } = createTerminal()
   line()
-  if (list.keys.length === 0)
+  if (list.keys.length + list.unreadDomains.length === 0)
     line(`  There are no keys. Create one: inxt key new NAME --site ${site ?? 'SITE'}`)
   else table(['key', 'for', 'scopes', 'expires', 'made by', 'made', 'last used'], list.keys.map(rowOf))
   const ends = ['purge', 'redis'].map(kind => `\`inxt key revoke ${kind}:${site ?? 'SITE'}\``).join(' and ')

@@ -43,6 +43,12 @@ test('a removal names a zone file and a service that would end, and asks even if
   }
 })
 
+test('the removal of an edge asks if it may end keys that could not be listed', () => {
+  const edge = { ...removal, member: { ...plan.member, role: 'edge' as const } }
+  assert.equal(needsConsent(edge, {}), false)
+  assert.equal(needsConsent({ ...edge, unreadDomains: ['corp.example'] }, {}), true)
+})
+
 test('a removal says that previews and earlier versions go offline, even if the keys are kept', () => {
   for (const keepsKeys of [false, true])
     assert.match(

@@ -100,6 +100,7 @@ function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object 
     keys,
     deployKeys,
     dnsKeys,
+    unreadDomains: removal.unreadDomains,
     areKeysKept: keepKeys,
     liveVersions,
     expiringZones,
