@@ -52,6 +52,7 @@ export const formerSettings: Readonly<Record<string, SettingName | null>> = {
   'origin.restMs': 'origin.backoffMs',
   'records.lifeMs': 'records.ttlMs',
   'records.survive': 'records.durability',
+  'redis.evictionPolicy': null,
 }
 
 export interface ConvertedSettings {

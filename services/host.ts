@@ -347,6 +347,8 @@ export interface Access {
   accountOfToken(text: string): string | undefined
   /** Returns a function that says whether this generation is still valid. By default, `key` is that of passwords. */
   watchGeneration(label: string, generation: number, key?: string): Promise<() => boolean>
+  /** Returns a text record of a name, which the edge keeps current from then on. Fault chain/unreachable. */
+  textRecord(label: string, key: string): Promise<string>
 }
 
 export interface ShownCredential {

@@ -6,7 +6,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { setTextCall } from '../../registry-contract/io/text-records.ts'
+import { setTextCall, textRecordsAt } from '../../registry-contract/io/text-records.ts'
 import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import {
   claimCall,
@@ -18,6 +18,7 @@ import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
+import { evictionKey, parseEvictionPolicy } from '../../services/key-value/eviction-policies.ts'
 import { reportedClaims } from '../edges/account-lists.ts'
 import { readGeneration } from '../keys/key-generation.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -92,6 +93,13 @@ export async function planMove(
         repair: `Revoked keys are valid again. Run this ${count} times: inxt key revoke ${kind}:${label}`,
       })
   }
+  const policy = parseEvictionPolicy(await textRecordsAt(chain.rpc, chain.addresses).read(label, evictionKey))
+  if (policy !== undefined)
+    after.push({
+      what: 'keep the eviction policy',
+      call: setTextCall(chain.addresses, label, evictionKey, policy),
+      repair: `The store evicts nothing. Run: inxt redis ${label} --eviction ${policy}`,
+    })
   return {
     isMoved: false,
     domains: own.map(({ name }) => name),

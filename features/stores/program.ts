@@ -14,6 +14,10 @@ export function functions(program: Command): void {
     .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)
     .option('--revoke', 'revoke all existing passwords of the site with a transaction', false)
     .option(
+      '--eviction <policy>',
+      'set which keys the full store evicts, such as volatile-lru for a cache; at first noeviction',
+    )
+    .option(
       '--recover',
       'continue from the newest copy after most edges of the store are permanently lost',
       false,

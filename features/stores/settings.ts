@@ -11,15 +11,6 @@ export const settings = {
     description: 'Maximum number of stores whose engine runs at this edge at a time.',
     advice: 'Each takes about 10 MB, plus the values of its site. It stops after a minute without clients.',
   },
-  'redis.evictionPolicy': {
-    default: 'noeviction',
-    unit: 'label',
-    pattern: /^(noeviction|volatile-ttl|(volatile|allkeys)-(lru|lfu|random))$/,
-    expected: 'a Redis maxmemory-policy',
-    description: 'Which keys of Redis clients a full store evicts. No policy evicts the values of functions.',
-    advice:
-      'Change it only if all sites use their Redis keys as a cache: locks and sessions are evicted too.',
-  },
   'redis.serversFile': {
     ...path,
     description:

@@ -234,6 +234,11 @@ export class SiteAccess {
     return () => rule.text !== undefined && generation >= parseGeneration(rule.text)
   }
 
+  /** Returns a text record of a name, which `refresh` keeps current from then on. Fault chain/unreachable. */
+  async textRecord(label: string, key: string): Promise<string> {
+    return (await this.#rule(label, key)).text ?? ''
+  }
+
   /** Reads the known rules again if any record has changed. Fault chain/unreachable. */
   async refresh(): Promise<void> {
     if (this.#rules.size === 0) return

@@ -172,13 +172,13 @@ test('without memory, a large store stops growing and a further one is refused b
 describe('eviction', { skip: noRedis }, () => {
   const settings = {
     'redis.engine': redis,
-    'redis.evictionPolicy': 'volatile-lru',
     'functions.storeBytesMax': 6 * mib,
   }
+  const policies = { shop: 'volatile-lru' }
 
   test('only the keys of Redis clients are evicted, whichever came first, also at the next leader', async () => {
     await using stack = new AsyncDisposableStack()
-    const edges = await openTestStores(stack, { edges: 3, settings })
+    const edges = await openTestStores(stack, { edges: 3, settings, policies })
     const keys = edges[0]!.keysOf('shop')
     await fill(keys, 'before', 10)
     await cache(clientOf(stack, edges[0]!), 80)
@@ -190,10 +190,32 @@ describe('eviction', { skip: noRedis }, () => {
     assert.equal(await countKept(survivor.keysOf('shop')), 20)
   })
 
+  test("the policy of one site evicts nothing of another, and a running store follows its site's change", async () => {
+    await using stack = new AsyncDisposableStack()
+    const chosen = { blog: 'allkeys-lru', shop: '' }
+    const [edge] = await openTestStores(stack, { settings, policies: chosen })
+    const client = clientOf(stack, edge!)
+    await client.set('session', 'ada', 'EX', 1000)
+    await assert.rejects(cache(client, 100), /OOM/)
+    assert.equal(await client.get('session'), 'ada')
+
+    const choose = async (policy: string): Promise<void> => {
+      chosen.shop = policy
+      const reconnected = new Promise(resolve => client.once('ready', resolve))
+      await edge!.runTasks()
+      await reconnected
+    }
+    await choose('volatile-lru')
+    await cache(client, 100)
+    await choose('noeviction')
+    await assert.rejects(cache(client, 100), /OOM/)
+  })
+
   test('the first value of a function in a full cache is safe under any policy', async () => {
     await using stack = new AsyncDisposableStack()
     const [edge] = await openTestStores(stack, {
-      settings: { ...settings, 'redis.evictionPolicy': 'allkeys-lfu' },
+      settings,
+      policies: { shop: 'allkeys-lfu' },
     })
     const client = clientOf(stack, edge!)
     await cache(client, 100)
@@ -206,10 +228,11 @@ describe('eviction', { skip: noRedis }, () => {
   test('allkeys evicts lasting keys of Redis clients, but no value that any leader stored', async () => {
     await using stack = new AsyncDisposableStack()
     const lasting = { ...expiring, expiresAt: undefined }
-    const edges = await openTestStores(stack, { edges: 3, settings })
+    const changing = { ...policies }
+    const edges = await openTestStores(stack, { edges: 3, settings, policies: changing })
     await cache(clientOf(stack, edges[0]!), 5)
     await edges[0]!.keysOf('shop').put('kept before', value, lasting)
-    for (const edge of edges) Object.assign(edge.settings, { 'redis.evictionPolicy': 'allkeys-lru' })
+    changing.shop = 'allkeys-lru'
     // The new leader also keeps the five cached keys. Ten values and the engine's own data would fill 2 MiB.
     const survivor = await failOver(edges, 3 * mib)
     const client = clientOf(stack, survivor)
@@ -224,6 +247,7 @@ describe('eviction', { skip: noRedis }, () => {
     await using stack = new AsyncDisposableStack()
     const [edge] = await openTestStores(stack, {
       settings: { ...settings, 'functions.storeBytesMax': 2 * mib },
+      policies,
     })
     const client = clientOf(stack, edge!)
     await client.ping()
@@ -235,7 +259,7 @@ describe('eviction', { skip: noRedis }, () => {
   test('a site that fills the edge evicts no key of another', async () => {
     await using stack = new AsyncDisposableStack()
     const own = { ...settings, 'functions.diskBytesMax': 8 * mib }
-    const [edge] = await openTestStores(stack, { settings: own, isPrivateNetwork: true })
+    const [edge] = await openTestStores(stack, { settings: own, policies, isPrivateNetwork: true })
     const client = clientOf(stack, edge!)
     await cache(client, 30)
     assert.ok((await fill(edge!.keysOf('blog'), 'a')) > 30)

@@ -52,6 +52,14 @@ describe('access to a site', { timeout: 700_000 }, () => {
     assert.equal(await works((await redisUrls())[0]!), true)
   })
 
+  test('the owner sets the eviction policy of a site', async () => {
+    assert.match((await run('redis', 'welcome', '--eviction', 'lru')).stderr, /Use one of noeviction/)
+    assert.match(
+      await succeed('redis', 'welcome', '--eviction', 'volatile-lru', '--yes'),
+      /uses volatile-lru/,
+    )
+  })
+
   test('a deploy key has only the scopes that the command names', async () => {
     const [file, passphrase] = [join(folder, 'key.json'), join(folder, 'passphrase')]
     const make = (...words: string[]) =>

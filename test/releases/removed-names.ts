@@ -9,6 +9,8 @@
 //   output name show shop.owner
 
 export const removedNames: readonly string[] = [
+  'setting redis.evictionPolicy',
+
   // Routes and their fields, also fields that have become required
   'route GET /inxt/status response.features',
   'route GET /inxt/status response.content.enforcesRules',

@@ -236,6 +236,7 @@ export const rights: readonly Right[] = [
       'key deploy revoke spare --yes',
       'key purge spare --revoke --yes',
       'redis spare --revoke --yes',
+      'redis spare --eviction noeviction --yes',
       'redis shop --recover --yes',
       'preview-link spare --revoke --yes',
       'name set spare --zone-delegate none --yes',

@@ -7,6 +7,7 @@ import { createTerminal, printJson, printWarning } from '../../../cli/terminal.t
 import { createRedisAccess, revokeRedisAccess } from '../../../client/keys/redis-passwords.ts'
 import { dataLabel } from '../../../client/project/read-project.ts'
 import { recoverStore } from '../client/recover-store.ts'
+import { setEviction } from '../client/set-eviction.ts'
 
 interface RedisOptions extends AccountOptions {
   json: boolean
@@ -15,11 +16,15 @@ interface RedisOptions extends AccountOptions {
   tls: boolean
   revoke: boolean
   recover: boolean
+  eviction?: string
   env?: string
 }
 
 export async function redis(typed: string | undefined, options: RedisOptions): Promise<void> {
   const name = await dataLabel(typed, options)
+  if ([options.revoke, options.recover, options.eviction !== undefined].filter(Boolean).length > 1)
+    throw new Fault('input/invalid', 'Use only one of --revoke, --recover and --eviction.')
+  if (options.eviction !== undefined) return await evict(name, options.eviction, options)
   if (options.revoke) return await revoke(name, options)
   if (options.recover) return await recover(name, options)
   const { days, tls } = options
@@ -39,6 +44,14 @@ async function revoke(name: string, options: RedisOptions): Promise<void> {
   const { generation } = await revokeRedisAccess({ ...(await chainRequestFor(options)), site: name })
   if (options.json) return printJson({ name, generation })
   createTerminal().line(`\n  Within a minute, edges refuse every password of ${name} issued so far.\n`)
+}
+
+async function evict(name: string, policy: string, options: RedisOptions): Promise<void> {
+  await setEviction({ ...(await chainRequestFor(options)), site: name, policy })
+  if (options.json) return printJson({ name, eviction: policy })
+  createTerminal().line(
+    `\n  Within a minute, the store of ${name} uses ${policy}. Its clients must reconnect.\n`,
+  )
 }
 
 const outcomes = {

@@ -3,12 +3,14 @@
 import { Fault } from '../../../../base/fault.ts'
 import type { Settings } from '../../../../config/all-settings.ts'
 import type { Host } from '../../../../services/host.ts'
+import type { EvictionPolicy } from '../../../../services/key-value/eviction-policies.ts'
 import { type EngineProgram, findEngine } from '../../../../services/key-value/io/engine-process.ts'
 import type { QuotaHost } from '../../../../services/key-value/storage-quota.ts'
 import { embeddedFormat } from '../../../../services/key-value/store-log.ts'
 import { isDatabaseSpace, labelOfSpace } from '../../../../services/key-value/value-spaces.ts'
 import { EmbeddedEngine } from '../embedded/embedded-engine.ts'
 import type { EmbeddedOptions } from '../embedded/serve-commands.ts'
+import { EnginePolicies } from '../engine-policies.ts'
 import { createEngineSlots } from '../engine-slots.ts'
 import type { Engine, EngineOptions, Engines } from '../leader/engine.ts'
 import { fixedAccount, type StoreAccount, type StoreAccounts } from '../store-accounts.ts'
@@ -24,7 +26,7 @@ const retryMs = 10_000
 
 /** The installed engine is first tried when a store needs it. */
 export function openEngines(
-  host: EngineHost,
+  host: EngineHost & Pick<Host, 'access' | 'clock' | 'every'>,
   embedded: EmbeddedOptions,
   accounts: StoreAccounts,
   databases: DatabaseEngines,
@@ -33,6 +35,7 @@ export function openEngines(
   const takeRedisSlot = createEngineSlots(host)
   const takeSqlSlot = createEngineSlots(host)
   const installed = installedEngine(host)
+  const policies = new EnginePolicies(host)
   const running = new Map<WatchedEngine, EngineOptions['onEnd']>()
   memory.addIdle(() => {
     const [engine] = [...running.keys()].filter(({ isIdle }) => isIdle).sort((a, b) => a.usedAt - b.usedAt)
@@ -55,12 +58,20 @@ export function openEngines(
     const { space, content } = options
     if (format === embeddedFormat) return EmbeddedEngine.open({ ...embedded, space, account }, content)
     const { program } = (await installed())!
+    const policy = (await policies.read(space)) ?? 'noeviction'
     const release = takeRedisSlot(space)
+    const ended = new AbortController()
     const onEnd = (why: string): void => {
       release()
+      ended.abort()
       options.onEnd(why)
     }
-    return startRedis(settings, program, account, { ...options, onEnd })
+    const engine = await startRedis(program, account, policy, { ...options, onEnd })
+    policies.watch(
+      { space, policy, end: () => options.onEnd('its eviction policy has changed') },
+      ended.signal,
+    )
+    return engine
   }
   return {
     format: async () => (await installed())?.format ?? embeddedFormat,
@@ -84,14 +95,14 @@ export function openEngines(
 }
 
 async function startRedis(
-  settings: Settings,
   program: EngineProgram,
   account: StoreAccount,
+  evictionPolicy: EvictionPolicy,
   { space, ...options }: EngineOptions,
 ) {
   // Only an edge with an engine needs the client library.
   const { RedisEngine } = await import('./redis-engine.ts')
-  const own = { label: labelOfSpace(space), account, evictionPolicy: settings['redis.evictionPolicy'] }
+  const own = { label: labelOfSpace(space), account, evictionPolicy }
   return RedisEngine.open(program, own, options)
 }
 
@@ -146,7 +157,7 @@ export async function workingEngine(settings: Settings): Promise<WorkingEngine> 
     throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is not an executable`)
   const account = fixedAccount(settings['functions.storeBytesMax'])
   const { promise: cleanedUp, resolve } = Promise.withResolvers<string>()
-  const probe = await startRedis(settings, program, account, {
+  const probe = await startRedis(program, account, 'noeviction', {
     space: 'trial',
     content: [],
     onChange() {},

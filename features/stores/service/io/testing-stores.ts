@@ -45,6 +45,8 @@ export interface TestStoreOptions
   /** Keeps the logs in files. */
   readonly isOnDisk?: boolean
   readonly settings: Partial<Settings>
+  /** The eviction policy of each site. */
+  readonly policies?: Readonly<Record<string, string>>
   readonly memory?: ProcessMemory
   readonly limits?: Host['limits']
   readonly diskFault?: Host['diskFault']
@@ -82,6 +84,7 @@ export async function openTestStores(
       const tasks: (() => Promise<void>)[] = []
       const damage = new DamagedFiles(folder, silentLog, () => 'irreplaceable')
       const host = {
+        access: { textRecord: async (site: string) => options.policies?.[site] ?? '' },
         damage,
         folder,
         limits: options.limits ?? noLimitReports,
