@@ -9,7 +9,7 @@ import {
   evictionKey,
   evictionPolicies,
   parseEvictionPolicy,
-} from '../../../services/key-value/eviction-policies.ts'
+} from '../../../registry-contract/names/eviction-policies.ts'
 
 /** Sets which keys of Redis clients a site's full store evicts. Faults: input/invalid, access/denied, chain/*. */
 export async function setEviction(

@@ -2,12 +2,12 @@
 
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
-import type { Host } from '../../../services/host.ts'
 import {
   type EvictionPolicy,
   evictionKey,
   parseEvictionPolicy,
-} from '../../../services/key-value/eviction-policies.ts'
+} from '../../../registry-contract/names/eviction-policies.ts'
+import type { Host } from '../../../services/host.ts'
 import { labelOfSpace, tenureOfSpace } from '../../../services/key-value/value-spaces.ts'
 
 type PolicyHost = Pick<Host, 'access' | 'clock' | 'every'>

@@ -2,8 +2,8 @@
 
 import { Fault } from '../../../../base/fault.ts'
 import type { Settings } from '../../../../config/all-settings.ts'
+import type { EvictionPolicy } from '../../../../registry-contract/names/eviction-policies.ts'
 import type { Host } from '../../../../services/host.ts'
-import type { EvictionPolicy } from '../../../../services/key-value/eviction-policies.ts'
 import { type EngineProgram, findEngine } from '../../../../services/key-value/io/engine-process.ts'
 import type { QuotaHost } from '../../../../services/key-value/storage-quota.ts'
 import { embeddedFormat } from '../../../../services/key-value/store-log.ts'
