@@ -71,7 +71,7 @@ const dataOf = ({ entries }: RecordSet): string => `${entries.map(({ data }) => 
 const nameOf = ({ domain }: MailChange, { name, type }: RecordSet): string =>
   `${type} record of ${hostOf(name, domain)}`
 
-/** Selects the sets that name a server. Whoever has removed all MX or SRV records of a name has given up the service. */
+/** Selects the sets that name a server. Whoever removes all MX or SRV records of a name gives up the service. */
 function leadsToServer({ domain, after }: MailChange): (set: RecordSet) => boolean {
   const kept = new Set(after.map(setKey))
   return set => {

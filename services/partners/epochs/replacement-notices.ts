@@ -1,4 +1,4 @@
-// A restored edge keeps telling the servers that it has replaced, which may have nobody to ask (docs/design/backups.md).
+// A restored edge keeps telling the servers it has replaced, which may have nobody to ask (docs/design/backups.md).
 //
 // Anybody can fetch an epoch, so a notice has a second signature, for the address of its recipient.
 
