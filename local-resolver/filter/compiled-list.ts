@@ -14,7 +14,7 @@ import type { ListCounts } from './parse-block-lists.ts'
  * The layout, and the release that last changed the meaning of a line. Change it only with one of these, because DNS
  * waits at the next start until every large list is compiled again.
  */
-export const compiledFormat = '2 0.8.0'
+export const compiledFormat = '2 0.11.0'
 
 export interface CompiledList {
   readonly counts: ListCounts

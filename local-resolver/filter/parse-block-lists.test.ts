@@ -9,7 +9,6 @@ test('a line is read whole, or is counted and keeps its valid names', () => {
     ['10.0.0.1 ns nas', 2, 0],
     ['fd00::1 ns nas', 2, 0],
     ['0.0.0.0 a.test // not b.test', 1, 0],
-    ['@ 300 IN NS localhost.', 0, 0],
     ['fe80::1%lo0 localhost', 0, 0],
     ['fe80::1%eth0 nas', 0, 1],
     ['10.0.0.1 a, b', 1, 1],

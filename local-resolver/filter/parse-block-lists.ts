@@ -12,7 +12,7 @@
 //   /^ads?[0-9]*\./             names that match; Pi-hole writes it without the slashes
 //   address=/ads.example/       this name and those below; also local=/ads.example/
 //   local-zone: "ads.example." always_nxdomain
-//   ads.example CNAME .         this name
+//   ads.example CNAME .         this name (`policy-zone.ts`)
 
 import { isFault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
@@ -27,6 +27,7 @@ import {
 } from '../../resolver/wire/name.ts'
 import { type BlockedNames, ruleKey } from './blocked-names.ts'
 import { includesAny, type ListText, linesOf } from './list-lines.ts'
+import { blockingAddress, type Policy, PolicyZone } from './policy-zone.ts'
 import { leadsElsewhere, parseRewrite, type Rewrite } from './rewrite-rules.ts'
 
 /** A line takes some microseconds. */
@@ -102,8 +103,11 @@ export function readBlockList(
   { isAllowList = false, hasAddresses = true }: BlockListOptions = {},
 ): Work<ListCounts> {
   const isForBrowsers = includesAny(text, ['$third-party', '$script'])
-  return readLines(text, (line, number) => {
-    if (applyCommonRule(line, isAllowList, number, rules)) return 1
+  const zone = new PolicyZone()
+  return readLines(text, (line, number, whole) => {
+    if (!zone.isInEntry && applyCommonRule(line, isAllowList, number, rules)) return 1
+    const policies = zone.read(line, !whole.startsWith(line))
+    if (policies !== undefined) return applyPolicies(policies, isAllowList, number, rules)
     const rule = ruleIn(line)
     const rewrite = rule?.isAllowed || rule?.isCancelled ? undefined : rule?.rewrite
     if (typeof rewrite === 'object' && (isAllowList || (!hasAddresses && leadsElsewhere(rewrite))))
@@ -127,6 +131,24 @@ export function readBlockList(
     const [address = '', ...names] = line.split(/\s+/)
     return hasAddresses && !isAllowList ? addHost(address, names.filter(isNoHostName), rules) : undefined
   })
+}
+
+function applyPolicies(
+  policies: readonly Policy[],
+  isAllowList: boolean,
+  line: number,
+  rules: BlockedNames,
+): LineResult {
+  let names = 0
+  for (const policy of policies) {
+    if (policy === 'unsupported') continue
+    if (policy === 'invalid') return undefined
+    const isAllowed = isAllowList || policy.isAllowed
+    const result = applyRule({ names: [policy.name], isAllowed }, line, rules)
+    if (typeof result !== 'number') return result
+    names += result
+  }
+  return names < policies.length ? { names } : names
 }
 
 /** A name in lower case: alone, behind a blocking address, or as `||name^`. */
@@ -155,7 +177,10 @@ function expressionIn(line: string, isForBrowsers: boolean): string | undefined 
   return isExpression && !isForBrowsers ? line : undefined
 }
 
-function* readLines(text: ListText, read: (line: string, number: number) => LineResult): Work<ListCounts> {
+function* readLines(
+  text: ListText,
+  read: (line: string, number: number, whole: string) => LineResult,
+): Work<ListCounts> {
   let names = 0
   let ignored = 0
   let number = 0
@@ -167,8 +192,7 @@ function* readLines(text: ListText, read: (line: string, number: number) => Line
     const commentAt = whole.search(/(?:^|\s)[#;]|\s\/\/\s/)
     const line = (commentAt < 0 ? whole : whole.slice(0, commentAt)).trim()
     if (line === '' || line.startsWith('!')) continue
-    const result =
-      limitOf(line, names) ?? (isNoRule.test(line) && !hostLine.test(line) ? 0 : read(line, number))
+    const result = limitOf(line, names) ?? (isNoRule.test(line) ? 0 : read(line, number, whole))
     if (typeof result === 'number') {
       names += result
       continue
@@ -199,13 +223,9 @@ function limitOf(line: string, names: number): LineResult {
   return names < namesMax ? undefined : { overLimit: `the list has more than ${namesMax} names` }
 }
 
-/** Titles of ad blockers, and what else a policy zone or a configuration of unbound contains. */
-const isNoRule = /^(\[[\w .]*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?(SOA|NS)\s)/i
-/** A host may be called "ns". */
-const hostLine = /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:.]+)\s/i
+/** Titles of ad blockers, and the heading of a configuration of unbound. */
+const isNoRule = /^(\[[\w .]*\]|server:)$/i
 const unspecified = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0)$/
-/** Lists for blocking may name 127.0.0.1 in place of 0.0.0.0. */
-const blockingAddress = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0|127\.0\.0\.1|::1)$/
 /** Names that hosts files give the machine itself. Some lists have the line `0.0.0.0 0.0.0.0`. */
 const ownName = /^(localhost(\.localdomain|[46])?|local|broadcasthost|ip6-\w+|0\.0\.0\.0)$/i
 const isNoHostName = (name: string): boolean => !ownName.test(name)
@@ -302,7 +322,7 @@ function ruleIn(line: string): Rule | undefined {
     return { names: words.slice(1).filter(isNoHostName) }
   if (words.length === 1 && /^=?[\w*.\-\u0080-\uffff]+$/.test(line)) return { names: [line.replace('=', '')] }
   if (/^(@@|\||:\/\/)|[$,](badfilter|denyallow=|dnsrewrite=)/.test(line)) return adblockRule(line)
-  return dnsmasqRule(line) ?? unboundRule(line) ?? policyRule(line)
+  return dnsmasqRule(line) ?? unboundRule(line)
 }
 
 /** `||name^`, perhaps with options. */
@@ -356,11 +376,4 @@ function unboundRule(line: string): Rule | undefined {
   }
   const data = /^local-data:\s*["']([^\s"']+)\s+(?:\d+\s+)?(?:IN\s+)?(?:A|AAAA)\s+([^\s"']+)["']$/i.exec(line)
   return data !== null && blockingAddress.test(data[2]!) ? { names: [data[1]!] } : undefined
-}
-
-function policyRule(line: string): Rule | undefined {
-  const [, name, target] = /^(\S+)\s+(?:\d+\s+)?(?:IN\s+)?CNAME\s+(\S+)$/i.exec(line) ?? []
-  if (name === undefined) return undefined
-  if (/^rpz-passthru\.?$/i.test(target!)) return { names: [name], isAllowed: true }
-  return /^(\*?\.|rpz-drop\.?)$/i.test(target!) ? { names: [name] } : undefined
 }

@@ -85,16 +85,17 @@ const foreign: Readonly<Record<string, string>> = {
 /** Marker that Windows DNS writes before the TTL of a dynamically registered record. */
 const agePattern = /^\[(AGE|AGING):[0-9]+\]$/i
 
-class MasterReader implements MasterFile {
+export class MasterReader implements MasterFile {
   readonly records: ResourceRecord[] = []
   readonly positions: Position[] = []
   readonly errors: Diagnostic[] = []
   readonly notes: Diagnostic[] = []
+  /** Changed by `$ORIGIN`. */
+  origin: Name
   private readonly options: MasterOptions
   private readonly recordsMax: number
   private readonly errorsMax: number
   private file: string | undefined
-  private origin: Name
   private owner: Name | undefined
   /** Set by `$TTL`. */
   private defaultTtlS: number | undefined
@@ -149,6 +150,18 @@ class MasterReader implements MasterFile {
     }
     this.errors.splice(this.errorsMax)
     this.file = outer
+  }
+
+  /** Parses the next whole entries of a file, and keeps none of the results. Positions count from the start of `text`. */
+  readPart(text: string): MasterFile {
+    this.read(text, this.options.file, 0)
+    const { records, positions, errors, notes } = this
+    return {
+      records: records.splice(0),
+      positions: positions.splice(0),
+      errors: errors.splice(0),
+      notes: notes.splice(0),
+    }
   }
 
   private note({ line, column }: Word, message: string): void {

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { runToEnd } from '../../base/work-in-steps.ts'
+import { parseName } from '../../resolver/wire/name.ts'
+import { createBlockedNames, decide } from './blocked-names.ts'
+import { readBlockList } from './parse-block-lists.ts'
+
+const asked = ['ads.test', 'x.ads.test', 'ok.ads.test', 'ns.shop.test', 'shop.test', 'bank.example']
+
+function read(text: string) {
+  const rules = createBlockedNames('list')
+  const { names, ignored, firstInvalid } = runToEnd(readBlockList(text, rules))
+  const blocked = asked.filter(name => decide({ own: [], lists: [rules] }, parseName(name))?.isBlocked)
+  return { names, ignored, invalid: firstInvalid?.line, blocked }
+}
+
+const soa = 'SOA localhost. root.localhost. 1 3600 600 86400 60'
+const policies = `ads.test CNAME .
+*.ads.test 1h IN CNAME *.
+ok.ads.test CNAME rpz-passthru.
+ns.shop.test IN 60 CNAME rpz-drop.
+`
+const absolute = policies.replaceAll('.test ', '.test.RPZ.example. ')
+
+const zones = {
+  'without a head': policies,
+  'without its name': `$TTL 300\n@ ${soa}\n  NS localhost.\n${policies}`,
+  'with its name in $ORIGIN': `$ORIGIN rpz.example.\n@ ${soa}\n@ 300 IN NS localhost.\n${policies}`,
+  'with $ORIGIN after the SOA record': `@ ${soa}\n$ORIGIN rpz.example.\n${policies}`,
+  'with its name only in the SOA record': `rpz.example. ${soa}\n${policies}`,
+  'with absolute names and no name of its own': policies.replaceAll('.test ', '.test. '),
+  'indented, with the line ends of Windows': `@ ${soa}\n${policies}`.replace(/(.*)\n/g, '  $1\r\n'),
+  'as BIND writes it': `$ORIGIN .
+$TTL 300\t; 5 minutes
+rpz.example\t\tIN SOA\tlocalhost. root.localhost. (
+\t\t\t\t1          ; serial
+\t\t\t\t3600       ; refresh (1 hour)
+\t\t\t\t600 86400 60
+\t\t\t\t)
+\t\t\tNS\tlocalhost.
+$ORIGIN test.rpz.example.
+ads\t\t\tCNAME\t.
+\t\t\tRRSIG\tCNAME 13 4 300 (
+\t\t\t\t20270201000000 20270101000000 1 rpz.example.
+\t\t\t\tabcd
+\t\t\t\t)
+$ORIGIN ads.test.rpz.example.
+*\t\t\tCNAME\t.
+ok\t\t\tCNAME\tok.ads.test.
+$ORIGIN shop.test.rpz.example.
+ns\t\t\tA\t0.0.0.0
+`,
+  'as dig writes it': `; <<>> DiG <<>> AXFR rpz.example\nrpz.example. 300 IN ${soa}\n${absolute}rpz.example. 300 IN ${soa}
+key. 0 ANY TSIG hmac-sha256. 1 300 4 AAAA 1 NOERROR 0
+;; XFR size: 6 records\n`,
+}
+
+for (const [form, text] of Object.entries(zones))
+  test(`a policy zone ${form} blocks just its names`, () => {
+    const blocked = ['ads.test', 'x.ads.test', 'ns.shop.test']
+    assert.deepEqual(read(text), { names: 4, ignored: 0, invalid: undefined, blocked })
+  })
+
+test('entries that cannot be applied are counted, and do not keep inline rules from loading', () => {
+  for (const text of [
+    '32.1.2.0.192.rpz-ip CNAME .',
+    'ads.test.rpz-nsdname CNAME .',
+    `rpz.example. ${soa}\nads.test. CNAME .`,
+    '$ORIGIN ads.test.rpz.example.\n* CNAME .',
+    '@ SOA localhost.',
+  ])
+    assert.deepEqual(read(text), { names: 0, ignored: 1, invalid: undefined, blocked: [] }, text)
+})
+
+test('a parenthesis that stays open loses no policy', () => {
+  const { names, ignored } = read(`@ SOA localhost. root.localhost. (\n1 2 3 4 5\n${policies}`)
+  assert.deepEqual([names, ignored], [4, 1])
+})
+
+test('only the wildcard of the zone itself blocks every name', () => {
+  assert.deepEqual(read(`$ORIGIN rpz.example.\n@ ${soa}\n* CNAME .`).blocked, asked)
+})
