@@ -1,7 +1,8 @@
 // Reads and writes megabytes of JSON in steps. JSON.parse and JSON.stringify do the work, on one piece at a time.
 
 import { concatBytes, utf8 } from './bytes.ts'
-import { Fault, type FaultCode } from './fault.ts'
+import type { FaultCode } from './fault.ts'
+import { jsonValue } from './json-value.ts'
 import type { Work } from './work-in-steps.ts'
 
 /** A piece takes about 0.2 ms. */
@@ -9,30 +10,30 @@ const usualPieceLength = 16 * 1024
 /** Each level of long values scans a piece again. */
 const depthMax = 8
 
-/** Returns what JSON.parse returns. Throws a Fault that names `subject` if the text is not JSON. */
+/** Like `jsonValue`. Throws a Fault that names `subject`. */
 export function* readJsonInSteps(
   text: string,
   code: FaultCode,
   subject: string,
   pieceLength = usualPieceLength,
 ): Work<unknown> {
-  try {
-    const long = text.length > pieceLength ? yield* new PieceReader(text, pieceLength).whole() : undefined
-    return long ?? JSON.parse(text)
-  } catch {
-    throw new Fault(code, `${subject} is not JSON`)
-  }
+  const parse = (piece: string): unknown => jsonValue(piece, code, subject)
+  const long =
+    text.length > pieceLength ? yield* new PieceReader(text, pieceLength, parse).whole() : undefined
+  return long ?? parse(text)
 }
 
 /** Methods return undefined for text that they cannot split. JSON.parse then handles the whole text. */
 class PieceReader {
   readonly #text: string
   readonly #pieceLength: number
+  readonly #parse: (piece: string) => unknown
   #at = 0
 
-  constructor(text: string, pieceLength: number) {
+  constructor(text: string, pieceLength: number, parse: (piece: string) => unknown) {
     this.#text = text
     this.#pieceLength = pieceLength
+    this.#parse = parse
   }
 
   *whole(): Work<unknown> {
@@ -53,7 +54,7 @@ class PieceReader {
     const pieces: string[] = []
     while (this.#at < this.#text.length) {
       const end = endOfString(this.#text, this.#at, this.#at + this.#pieceLength)
-      pieces.push(JSON.parse(`"${this.#text.slice(this.#at, end)}"`))
+      pieces.push(this.#parse(`"${this.#text.slice(this.#at, end)}"`) as string)
       this.#at = end
       if (this.#skip('"')) return pieces.join('')
       yield
@@ -75,9 +76,9 @@ class PieceReader {
   }
 
   #shortMembers(open: string, close: string, end: number): unknown[] {
-    const piece = JSON.parse(open + this.#text.slice(this.#at, end) + close)
+    const piece = this.#parse(open + this.#text.slice(this.#at, end) + close) as object
     this.#at = end
-    return open === '[' ? piece : Object.entries(piece)
+    return Array.isArray(piece) ? piece : Object.entries(piece)
   }
 
   *#longMember(open: string, depth: number): Work<unknown[]> {

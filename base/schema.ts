@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { Fault, type FaultCode } from './fault.ts'
+import { jsonValue } from './json-value.ts'
 
 export type Schema = v.GenericSchema
 
@@ -90,13 +91,7 @@ export function parseJson<S extends Schema>(
   code: FaultCode,
   subject: string,
 ): Infer<S> {
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    throw new Fault(code, `${subject} is not JSON`)
-  }
-  return parse(schema, value, code, subject)
+  return parse(schema, jsonValue(text, code, subject), code, subject)
 }
 
 const typeNames: Readonly<Record<string, string>> = {

@@ -6,6 +6,7 @@
 import { concatBytes, fromUtf8 } from '../../base/bytes.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
+import { jsonValue } from '../../base/json-value.ts'
 import type { Body, Field } from './message.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
@@ -88,11 +89,7 @@ export async function collect(source: Parts, bytesMax: number): Promise<Uint8Arr
 /** The whole stream as JSON; throws Fault 'bytes/malformed' if it is invalid. */
 export async function collectJson(source: Bytes, bytesMax: number): Promise<unknown> {
   const text = fromUtf8(await collect(source, bytesMax))
-  try {
-    return JSON.parse(text ?? '')
-  } catch {
-    throw new Fault('bytes/malformed', 'The body of the request is not JSON.')
-  }
+  return jsonValue(text ?? '', 'bytes/malformed', 'the body of the request')
 }
 
 export function tooLarge(bytesMax: number): Fault {
