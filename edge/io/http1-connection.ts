@@ -262,8 +262,9 @@ export class Http1Connection implements Receiver, BatchedConnection {
     return body
   }
 
+  /** Drops early hints, which some clients of HTTP/1.1 take for the final response (RFC 8297 §3). */
   #sendInterimResponse(status: number, fields: readonly Field[]): void {
-    const isAllowed = status > 101 && status < 200 && this.#version === '1.1'
+    const isAllowed = status > 101 && status < 200 && status !== 103 && this.#version === '1.1'
     if (isAllowed && areValid(fields)) this.#sendInterim(headText({ status, fields }, ''))
   }
 

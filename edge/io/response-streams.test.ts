@@ -92,13 +92,14 @@ describe('interim responses', () => {
   const hints: Handler = async request => {
     request.interim?.(103, [['Link', '</style.css>; rel=preload']])
     request.interim?.(100, [])
-    request.interim?.(103, [['Link', 'broken\r\nX: y']])
+    request.interim?.(102, [])
+    request.interim?.(102, [['Link', 'broken\r\nX: y']])
     return bytesResponse(200, [['Content-Length', '2']], Buffer.from('ok'))
   }
 
-  test('valid ones are sent before the response, but not to HTTP/1.0 clients', async () => {
+  test('valid ones are sent before the response, but no early hints, and none to HTTP/1.0 clients', async () => {
     const { port } = await start(hints)
-    const interim = 'HTTP/1.1 103 Early Hints\r\nLink: </style.css>; rel=preload\r\n\r\n'
+    const interim = 'HTTP/1.1 102 Processing\r\n\r\n'
     const answer = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok'
     assert.equal(await raw(port, get('/', last)), interim + answer)
     assert.equal(await raw(port, get('/').replace('1.1', '1.0')), answer)
@@ -107,13 +108,13 @@ describe('interim responses', () => {
   test('those after the response are dropped', async () => {
     let late: IngressRequest['interim']
     const { port } = await start(request => {
-      late?.(103, [['Link', '</late.css>']])
+      late?.(102, [])
       late = request.interim
       return new Promise(resolve =>
         setImmediate(resolve, bytesResponse(200, [['Content-Length', '2']], Buffer.from('ok'))),
       )
     })
-    assert.doesNotMatch(await raw(port, get('/') + get('/', last)), / 103 /)
+    assert.doesNotMatch(await raw(port, get('/') + get('/', last)), / 102 /)
   })
 
   test('they are sent over HTTP/2', async () => {

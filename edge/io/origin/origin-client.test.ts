@@ -273,14 +273,14 @@ describe('an origin behind the edge', () => {
     assert.equal(trailers['x-sum'], '7')
   })
 
-  const early = 'HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n'
+  const early = 'HTTP/1.1 102 Processing\r\nLink: </a>\r\n'
   const fine = 'HTTP/1.1 200 OK\r\nCache-Control: max-age=60\r\nContent-Length: 2\r\n\r\nok'
   const headsOf = (text: string): string[] => [...text.matchAll(/HTTP\/1\.1 (\d+)/g)].map(head => head[1]!)
 
   test('can send interim responses, which cached copies do not repeat', async () => {
-    const { port } = await saying(`HTTP/1.1 102 Processing\r\n\r\n${early}Set-Cookie: a=1\r\n\r\n${fine}`)
+    const { port } = await saying(`HTTP/1.1 103 Early Hints\r\n\r\n${early}Set-Cookie: a=1\r\n\r\n${fine}`)
     const first = await raw(port, get('/', last))
-    assert.deepEqual(headsOf(first), ['102', '103', '200'])
+    assert.deepEqual(headsOf(first), ['102', '200'])
     assert.ok(first.includes(`${early}\r\n`) && !/set-cookie/i.test(first), first)
     const copy = await raw(port, get('/', last))
     assert.deepEqual(headsOf(copy), ['200'])
@@ -289,7 +289,7 @@ describe('an origin behind the edge', () => {
   test('can send only a few interim responses', async () => {
     const { port } = await saying(`${early}\r\n`.repeat(100) + fine)
     const got = await raw(port, get('/', last))
-    assert.deepEqual(headsOf(got), [...Array(8).fill('103'), '200'])
+    assert.deepEqual(headsOf(got), [...Array(8).fill('102'), '200'])
   })
 
   const malformed: [what: string, text: string][] = [

@@ -103,10 +103,10 @@ test('a visitor cannot make the shield decline by naming a purge', async t => {
   assert.deepEqual(proxiesPassed(), [2, 2])
 })
 
-test('early hints, bytes of fields and trailers reach the visitor', async t => {
+test('interim responses, bytes of fields and trailers reach the visitor', async t => {
   const { edge, proxiesPassed } = await relayed(t, ({ socket }) =>
     socket.write(
-      'HTTP/1.1 103 \r\nLink: </a.css>\r\n\r\nHTTP/1.1 500 \r\nX-Name: caf\xe9\r\nSet-Cookie: a=1\r\n' +
+      'HTTP/1.1 102 \r\nLink: </a.css>\r\n\r\nHTTP/1.1 500 \r\nX-Name: caf\xe9\r\nSet-Cookie: a=1\r\n' +
         'Set-Cookie: b=2\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nX-Sum: 1\r\n\r\n',
       'latin1',
     ),
@@ -120,7 +120,7 @@ test('early hints, bytes of fields and trailers reach the visitor', async t => {
     [response.statusCode, await text(response), response.headers['x-name'], response.headers['set-cookie']],
     [500, 'a', 'café', ['a=1', 'b=2']],
   )
-  assert.deepEqual([interims, response.trailers, proxiesPassed()], [[103], { 'x-sum': '1' }, [2]])
+  assert.deepEqual([interims, response.trailers, proxiesPassed()], [[102], { 'x-sum': '1' }, [2]])
 })
 
 const otherVersion = { find: () => ({ root: 'newer', sequence: 2 }), labelOfDomain: () => 'shop' }
