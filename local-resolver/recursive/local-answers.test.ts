@@ -248,6 +248,12 @@ describe('local answers', () => {
     assert.equal(count('www.corp.example', 'ipv4hint=10.0.0.1'), 1)
   })
 
+  test('an HTTPS record is blocked with its target', () => {
+    const count = (target: string) =>
+      received('www.example', 0, `www.example. HTTPS 1 ${target} ipv4hint=192.0.2.1`).answers.length
+    assert.deepEqual(['ADS.example.', 'cdn.example.', '.'].map(count), [0, 1, 1])
+  })
+
   test('aliases lead to local and to other names', async () => {
     const set = (name: string, type: number, text: string): Rrset => {
       const data = type === types.CNAME ? { kind: 'host' as const, host: parseName(text) } : undefined

@@ -18,9 +18,10 @@ import {
   nameText,
   parentOf,
   parseName,
+  rootName,
 } from '../../resolver/wire/name.ts'
 import type { RecordData } from '../../resolver/wire/rdata.ts'
-import { hintedAddresses } from '../../resolver/wire/svcparams.ts'
+import { hintedAddresses, serviceTarget } from '../../resolver/wire/svcparams.ts'
 import type { Rrset } from '../../resolver/zone/rrset.ts'
 import { type BlockedNames, blocksAnything, type Decision } from '../filter/blocked-names.ts'
 import { blockAllRule, type ClientFilter, isUnblocked, ruleFor } from '../filter/client-filter.ts'
@@ -28,7 +29,6 @@ import type { Rewrite } from '../filter/rewrite-rules.ts'
 import { safeSearchHost, safeSearchSource } from '../filter/safe-search.ts'
 import { privateReverseZones } from './local-domains.ts'
 import { isDnsblAnswer, mayBePrivate } from './private-address-users.ts'
-import { targetOf } from './read-zone-answer.ts'
 import type { Resolution } from './recursor.ts'
 import { localResolution } from './responder.ts'
 import { isTimeServer } from './time-servers.ts'
@@ -145,12 +145,13 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
         else if (data.kind === 'raw' && serviceTypes.includes(set.type))
           inner ??= hintedAddresses(data.bytes).find(isPrivateAddress)
       }
-      const target = set.type === types.CNAME ? targetOf({ sets: [set] }) : undefined
-      const decision = target ? ruleFor(filter, foldCase(target)) : undefined
-      // An exception for the name covers its aliases. The answer has no address, because anybody can make such an
-      // alias, and would get 0.0.0.0 for a name of their own.
-      if (target && decision?.isBlocked && ruleFor(filter, name) === undefined)
-        return blocked(name, types.CNAME, decision, `, for its alias ${nameText(target)}`)
+      for (const target of targetsOf(set)) {
+        const decision = ruleFor(filter, foldCase(target))
+        // An exception for the name covers its aliases. The answer has no address, because anybody can make such an
+        // alias, and would get 0.0.0.0 for a name of their own.
+        if (decision?.isBlocked && ruleFor(filter, name) === undefined)
+          return blocked(name, types.CNAME, decision, `, for its alias ${nameText(target)}`)
+      }
     }
     const schedule = blockAllFor(filter, name, client)
     if (schedule && mayLeadHome(filter, name, client) && !answers.every(staysAtHome))
@@ -231,6 +232,16 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
       )
     },
   }
+}
+
+const noTargets: readonly Name[] = []
+
+/** Returns the other hosts to which a set leads. The address hints of an HTTPS record would bypass their blocks. */
+function targetsOf({ type, data }: Rrset): readonly Name[] {
+  if (type !== types.CNAME && !serviceTypes.includes(type)) return noTargets
+  return data
+    .map(one => (one.kind === 'raw' ? serviceTarget(one.bytes) : one.kind === 'host' ? one.host : rootName))
+    .filter(target => target !== rootName)
 }
 
 function restrictsAnything(filter: ClientFilter): boolean {

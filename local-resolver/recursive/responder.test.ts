@@ -114,3 +114,34 @@ test('encoded answers are shared within a group only, and each query is reported
   await late
   assert.deepEqual([await ask('10.0.0.9'), await ask('10.0.0.8')], ['0 for 10 s', '9 for 600 s'])
 })
+
+test('the owner of an answer is a pointer to the question, in any spelling and from the cache too', async () => {
+  const data = [{ kind: 'address', bytes: new Uint8Array(4) } as const]
+  const set = { name: parseName('clock.VENDOR.com'), type: types.A, ttlS: 60, data, signatures: [] }
+  const { respond } = createLocalResponder({
+    recursor: { refusal: () => undefined, resolve: () => assert.fail('a look-up has begun') },
+    isAllowed: () => true,
+    groupOf: () => 0,
+    local: () => localResolution(rcodes.NOERROR, [set], { ttlS: 60, source: '' }),
+    inspect: (_, resolution) => resolution,
+    now: () => 0,
+    encodedMax: 100,
+    onAnswer() {},
+    onBug: error => assert.fail(error as Error),
+    later: work => work(),
+  })
+  for (const text of ['Clock.Vendor.com', 'CLOCK.vendor.com', 'clock.vendor.com', 'clock.vendor.COM']) {
+    const questions = [{ name: parseName(text), type: types.A, class: classes.IN }]
+    const packet = encodeMessage({
+      id: 1,
+      flags: 0,
+      questions,
+      answers: [],
+      authorities: [],
+      additionals: [],
+    })
+    const answer = (await respond(packet, { address: '127.0.0.1', port: 1 }, 'udp'))!
+    assert.equal(Buffer.from(answer).readUInt16BE(packet.length), 0xc00c)
+    assert.equal(decodeMessage(answer).answers[0]!.name, parseName(text))
+  }
+})

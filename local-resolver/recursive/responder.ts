@@ -22,6 +22,7 @@ import { reasonOption, reasons } from '../../resolver/wire/extended-dns-error.ts
 import { flagBits } from '../../resolver/wire/header.ts'
 import type { Message } from '../../resolver/wire/message.ts'
 import { foldCase, type Name } from '../../resolver/wire/name.ts'
+import type { Question } from '../../resolver/wire/question.ts'
 import type { EdnsOption } from '../../resolver/wire/rdata.ts'
 import type { Rrset } from '../../resolver/zone/rrset.ts'
 import {
@@ -241,7 +242,7 @@ function encode(
     id: query.id,
     flags,
     questions: query.hasQuestion ? [query.question] : [],
-    ...sectionsOf(resolution, query.question.type, asksDnssec(query)),
+    ...sectionsOf(resolution, query.question, asksDnssec(query)),
     additionals: [],
   }
   const body = encodeWithin(message, bytesMaxFor(query, udpBytesMax) - optBytes(opt))
@@ -255,10 +256,17 @@ function encode(
 /** Signatures and proofs are for clients that set DO (RFC 4035 §3.2.1). */
 function sectionsOf(
   { answers, authorities }: Resolution,
-  type: number,
+  { name, type }: Question,
   dnssecOk: boolean,
 ): Pick<Message, 'answers' | 'authorities'> {
   const hasSignatures = dnssecOk || type === types.RRSIG
   const shown = dnssecOk ? authorities : authorities.filter(set => !proofTypes.has(set.type))
-  return { answers: recordsIn(answers, hasSignatures), authorities: recordsIn(shown, hasSignatures) }
+  const spelled = answers.map(set => spelledAs(name, set))
+  return { answers: recordsIn(spelled, hasSignatures), authorities: recordsIn(shown, hasSignatures) }
+}
+
+/** Only an owner in the spelling of the question becomes a pointer to it, which some devices require. */
+function spelledAs(name: Name, set: Rrset): Rrset {
+  const isOther = set.name !== name && set.name.length === name.length
+  return isOther && foldCase(set.name) === foldCase(name) ? { ...set, name } : set
 }

@@ -8,7 +8,7 @@
 
 import { concatBytes } from '../../base/bytes.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
-import { readName } from './name.ts'
+import { type Name, readName } from './name.ts'
 import { malformed, Reader } from './reader.ts'
 import { octets16 } from './writer.ts'
 import { quoted, shown, stringOctets, syntaxError, type Words } from './zone-file-words.ts'
@@ -241,6 +241,13 @@ export function hintedAddresses(data: Uint8Array): Uint8Array[] {
     if (key === 4 || key === 6) addresses.push(...chunks(value, key === 4 ? 4 : 16))
   }
   return addresses
+}
+
+/** Returns the host of an SVCB or HTTPS record. The root stands for its owner. */
+export function serviceTarget(data: Uint8Array): Name {
+  const reader = new Reader(data)
+  reader.u16()
+  return readName(reader)
 }
 
 /** Reads the parameters up to `end`. Throws Fault `bytes/malformed`. */
