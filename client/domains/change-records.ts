@@ -9,8 +9,9 @@ import { isOfSameTeam, siteRecordRefusal } from '../../registry-contract/names/d
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { type Draft, differenceLines } from '../../resolver/changes/draft.ts'
+import { requireNewRecordsLegible } from '../../resolver/changes/garbled-records.ts'
 import { removeImpliedRecord, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
-import { repeatedPolicies, requireLegiblePolicies } from '../../resolver/changes/mail-policies.ts'
+import { repeatedPolicies } from '../../resolver/changes/mail-policies.ts'
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
@@ -20,7 +21,7 @@ import { signerAddress } from '../operations/signed-request.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
 import { chooseUndo } from './choose-undo.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
-import { removeRecords, requireHostTargets, setRecords, undoChange } from './edit-records.ts'
+import { removeRecords, setRecords, undoChange } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
 import { mailHostNames, requireMailKept } from './guard-mail.ts'
 import { requireOriginsKept } from './looping-origins.ts'
@@ -229,8 +230,7 @@ function typedSet(request: RecordRequest): RecordSet {
   const texts = new Set(dataWords(type, request.data).map(text => typedData(type, text, apex)))
   if (texts.size === 0) throw new Fault('input/invalid', `the ${type} record has no data`)
   const entries = [...texts].map(data => ({ ttlS, data, ...choice, ...family }))
-  requireLegiblePolicies(hostOf(name, requireDomain(request.domain)), { name, type, entries })
-  requireHostTargets({ name, type, entries })
+  requireNewRecordsLegible([], [{ name, type, entries }], () => hostOf(name, requireDomain(request.domain)))
   return { name, type, entries }
 }
 

@@ -2,10 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
-import { typedData } from '../../resolver/changes/record-sets.ts'
 import { edited, logWith } from '../../resolver/changes/testing-changes.ts'
-import { parseName } from '../../resolver/wire/name.ts'
-import { requireHostTargets, undoChange } from './edit-records.ts'
+import { undoChange } from './edit-records.ts'
 
 const replace = (log: ChangeLog, removed: string, added: string): Promise<ChangeLog> =>
   edited(log, draft => {
@@ -23,16 +21,4 @@ test('an edit is undone beside later records, but not after it was edited again'
   assert.deepEqual(undone(await replace(log, '0', '73')).sort(), ['192.0.2.71', '192.0.2.73'])
   const again = await replace(log, '72', '73')
   assert.throws(() => undone(again), { code: 'dns/conflict' })
-})
-
-test('the target of a record must be a host, and not a URL or a mail address', () => {
-  const check = (type: string, text: string) => () => {
-    const entries = [{ ttlS: 60, data: typedData(type, text, parseName('example.com')) }]
-    requireHostTargets({ name: 'a', type, entries })
-  }
-  for (const text of ['https://host.example.net/', 'host.example.net:8080', 'host.example.net/page'])
-    assert.throws(check('CNAME', text), { message: /is not a host name/ })
-  assert.throws(check('MX', '10 ada@example.net'), { message: /is not a host name/ })
-  for (const text of ['@', '_key.example.net', '1.0/26.2.0.192.in-addr.arpa']) check('CNAME', text)()
-  check('TXT', 'https://example.net/')()
 })

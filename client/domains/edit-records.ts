@@ -10,7 +10,6 @@ import {
   type RecordSet,
   withDifference,
 } from '../../resolver/changes/record-sets.ts'
-import { referringTypes } from '../../resolver/changes/referrers.ts'
 import { hostOf } from './guard-domain.ts'
 
 /** Replaces a set. Records that would decide the addresses of the same host in another way are removed. */
@@ -22,19 +21,6 @@ export function setRecords(draft: Draft, set: RecordSet): void {
     : []
   for (const other of rivals) if (other !== type) draft.replace({ name, type: other, entries: [] })
   draft.replace(set)
-}
-
-/** Fault input/invalid. A name may have any character, so a URL would be stored, and lead nowhere. */
-export function requireHostTargets({ type, entries }: RecordSet): void {
-  if (![...referringTypes, 'NS', 'DNAME'].includes(type)) return
-  for (const { data } of entries) {
-    const host = data.split(' ').at(-1)!.slice(0, -1)
-    // Classless reverse zones have a slash in their names (RFC 2317).
-    if (!(/\.arpa$/i.test(host) ? /[:@]/ : /[:@/]/).test(host)) continue
-    throw new Fault('input/invalid', `the ${type} target ${host.replaceAll('\\', '')} is not a host name`, {
-      hint: 'Write only the host, such as host.example.net. DNS cannot lead to a port or a path.',
-    })
-  }
 }
 
 /** Removes one record, or all of a type. Fault input/invalid if there is none. */

@@ -135,6 +135,16 @@ for (const [name, text] of Object.entries({
     }))
 }
 
+test('a table is named also with tabs, a title, or the separator line of Excel', () => {
+  const table = 'Name;Type;Value\r\nwww;A;198.51.100.1\r\n'
+  for (const text of [
+    table.replaceAll(';', '\t'),
+    `Records of example.com\r\n\r\n${table}`,
+    `sep=;\r\n${table}`,
+  ])
+    assert.throws(() => read(text), { message: /is a table \(CSV\)/ })
+})
+
 const routed = (more: object, ...values: string[]) => ({
   Name: 'app.example.com.',
   Type: 'A',

@@ -33,7 +33,7 @@ const otherFormats: readonly (readonly [string, RegExp, string])[] = [
     'Remove the lines around the JSON',
   ],
   ['a web page', /^\s*<(!doctype|html)/i, 'Log in, and download the export again'],
-  ['a table (CSV)', /^(?=[^\n]{0,200}\btype\b)("?[\w ]{1,40}"?[,;]){2}/i, inPanel],
+  ['a table (CSV)', /^([^\n]*\n){0,5}(?=[^\n.]{0,200}\btype\b)("?[\w ]{1,40}"?[,;\t]){2}/i, inPanel],
 ]
 
 /** Returns the Fault for a text that cannot be read, if its format is known. */

@@ -9,6 +9,7 @@ import { confirmationHost, type NameServer, needsGlue } from '../../registry-con
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Signing } from '../../resolver/changes/change.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
+import { requireNewRecordsLegible } from '../../resolver/changes/garbled-records.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { withoutImpliedLines } from '../../resolver/changes/overrides.ts'
 import { type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
@@ -28,8 +29,8 @@ import { certificatesBeforeMove } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
-import { requireStillValid } from './guard-domain.ts'
-import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
+import { hostOf, requireStillValid } from './guard-domain.ts'
+import { requireMailKept } from './guard-mail.ts'
 import { isOwnSet } from './hidden-records.ts'
 import { describeLostRules } from './moved-hosts.ts'
 import { parentForSigning } from './moving-parent.ts'
@@ -183,7 +184,6 @@ export async function reviewImport(
   const difference = label === undefined ? withoutImpliedLines(lines) : lines
   const changed = [...planned.changed, ...addedRecords(domain, draft, label)]
   const sets = draft.recordSets()
-  requireNewPoliciesLegible({ domain, before: zone.log.recordSets(), after: sets })
   const implied = impliedRecords(draft, label).map(({ name }) => name)
   const { bound, warnings: mistakes } = await reviewZone(domain, sets, implied)
   const warnings = [...new Set([...planned.warnings, ...bound.map(({ text }) => text), ...mistakes])]
@@ -207,6 +207,9 @@ export async function storeImport(
 ): Promise<DomainImport> {
   const { zone, domain } = session
   const author = request.dryRun ? undefined : await session.author()
+  // Until the edges serve the domain, its old provider serves the same mistakes, and the plan's warning is enough.
+  if (request.file !== undefined && parent.isDelegated && zone.log.hasZone)
+    requireNewRecordsLegible(zone.log.recordSets(), sets, name => hostOf(name, domain))
   if (!request.dropMx) {
     requireMailKept({ domain, network: session.network, before: source, after: sets })
     await requireMailOfOthers(session, source, sets)

@@ -9,7 +9,7 @@ import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets
 import { isChallengeAlias } from './early-certificates.ts'
 import { setRecords } from './edit-records.ts'
 import { hostOf } from './guard-domain.ts'
-import { requireMailKept, requireNewPoliciesLegible } from './guard-mail.ts'
+import { requireMailKept } from './guard-mail.ts'
 import { type OriginSite, planOriginSites } from './origin-sites.ts'
 import { namesWithoutServer, providerRecords, requireOwnMail } from './provider-records.ts'
 import type { PlacedSite } from './publish-origin-sites.ts'
@@ -139,10 +139,8 @@ export function requireImportable(
   draft.replaceAll(sets)
   beginZone(draft)
   draft.requireValid()
-  const change = { domain, before: [], after: sets }
-  requireNewPoliciesLegible(change)
   if (choices.dropMx) return
-  requireMailKept(change)
+  requireMailKept({ domain, before: [], after: sets })
   requireOwnMail(domain, providerRecords(domain, sets))
 }
 

@@ -166,7 +166,10 @@ for (const [text, warning] of [
   ['@ TXT "v=spf1 a mx -all"\n; inxt: @ 60 SITE shop', /SPF record .* addresses of example\.com, which/],
   ['@ TXT "v=spf1 +a:W.example.com/24 -all"\nw CNAME @\n; inxt: @ 60 SITE shop', /addresses of w\.example/],
   ['@ TXT "v=spf1 a -all"\n@ A 192.0.2.1\n; inxt: www 60 SITE shop', /^$/],
-  ['@ TXT "v=spf1 -a a:a..b a:example.net all"\n; inxt: @ 60 SITE shop', /^$/],
+  [
+    '@ TXT "v=spf1 -a a:a..b a:example.net all"\n; inxt: @ 60 SITE shop',
+    /^[^,]* invalid term "a:a..b" [^,]*, in quotes$/,
+  ],
   ['@ MX 0 mail\nmail CNAME @', /mail\.example\.com has no address/],
   ['@ MX 0 a.mail\nmail A 192.0.2.1', /a\.mail\.example\.com has no address/],
   ['shop CNAME shops.example.net', /shops\.example\.net\.example\.com, which does not exist/],

@@ -4,8 +4,9 @@ import { Resolver } from 'node:dns/promises'
 import { unlessFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
+import { garbledRecords } from '../../resolver/changes/garbled-records.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
-import { garbledPolicies, repeatedPolicies } from '../../resolver/changes/mail-policies.ts'
+import { repeatedPolicies } from '../../resolver/changes/mail-policies.ts'
 import { type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, isWithin, nameText, parseName } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
@@ -18,7 +19,7 @@ import { hasServer, hostText, targetOf, ZoneHosts } from './zone-hosts.ts'
 export function zoneWarnings(domain: string, sets: readonly RecordSet[], implied = impliedNames): string[] {
   return [
     ...new Set(targetWarnings(domain, sets, implied)),
-    ...sets.flatMap(set => policyWarnings(domain, set)),
+    ...sets.flatMap(set => recordWarnings(domain, set)),
     ...sets.flatMap(set => (set.type === 'CAA' ? caaWarnings(domain, set) : [])),
   ]
 }
@@ -127,7 +128,7 @@ export function mailProblems(domain: string, sets: readonly RecordSet[], suffix:
     const servers = set.type === 'MX' ? hosts.mailServers(set.name) : []
     const [first] = servers
     if (first === undefined || servers.find(hasServer)?.preference === first.preference)
-      return policyWarnings(domain, set)
+      return set.type === 'TXT' ? recordWarnings(domain, set) : []
     const why = first.kind === 'site' ? 'shows a site' : 'has no address'
     return (
       `mail for ${hostOf(set.name, domain)} does not reach its server, because ${hostText(first.path[0]!)} ${why}: ` +
@@ -136,13 +137,13 @@ export function mailProblems(domain: string, sets: readonly RecordSet[], suffix:
   })
 }
 
-function policyWarnings(domain: string, set: RecordSet): string[] {
+function recordWarnings(domain: string, set: RecordSet): string[] {
   const host = hostOf(set.name, domain)
   return [
     ...repeatedPolicies(set).map(
       kind => `${host} has several ${kind} records, so mail servers accept none: keep one`,
     ),
-    ...garbledPolicies(host, set).map(text => `${text}: type it again, in quotes`),
+    ...garbledRecords(host, set),
   ]
 }
 

@@ -11,6 +11,7 @@ import { type ClaimEntry, domainHash } from '../../registry-contract/names/domai
 import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
+import { requireNewRecordsLegible } from '../../resolver/changes/garbled-records.ts'
 import {
   dataOfEntry,
   isMadeByEdges,
@@ -31,8 +32,7 @@ import { type EdgeRecord, isEdgeRecordName, parseEdgeRecord } from '../../resolv
 import { keysAt, queryAt } from '../delegation/probe-zone.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
-import { keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
-import { requireNewPoliciesLegible } from '../domains/guard-mail.ts'
+import { hostOf, keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
 import { requireAcceptedKeys } from '../domains/known-keys.ts'
 import { nameServersToEnter } from '../domains/name-servers.ts'
 import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
@@ -257,7 +257,9 @@ export class PublicationTarget {
     if (foreign.length > 0)
       this.#site.onWarning(`The NS records send resolvers to ${foreign.join(', ')}, not to the edges.`)
     for (const warning of zoneWarnings(domain, after)) this.#site.onWarning(warning)
-    requireNewPoliciesLegible({ domain, before, after })
+    // During a move, the old provider serves the same mistakes.
+    if (parent === undefined || (parent.isDelegated && before.length > 0))
+      requireNewRecordsLegible(before, after, name => hostOf(name, domain))
     const { chain, live, name } = this.#site
     const { owner } = this.#claimed?.claim ?? (await readName(chain.reader, chain.addresses, name))
     const network = { suffix: chain.addresses.suffix, edges: live }

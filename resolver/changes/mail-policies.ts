@@ -1,12 +1,20 @@
 // Finds the SPF, DKIM and DMARC records that mail servers ignore. Text that is pasted from a web page causes most.
 
 import { Fault } from '../../base/fault.ts'
+import { invalidSpfTerm } from '../zone/spf.ts'
 import type { Entry } from './change.ts'
 import { dataOfEntry, type RecordSet } from './record-sets.ts'
 
-/** A pasted record may begin with a typographic quote or an invisible character. */
-const starts = { SPF: /^[^!-~]*v=spf1/i, DMARC: /^[^!-~]*v=DMARC1/, DKIM: /^[^!-~]*v=DKIM1/ }
-const noBreakSpaces = '\u00a0\u2007\u202f'
+/** A pasted record may begin with a quote, a space or an invisible character. */
+const pastedStart = /^(?:[^!-~]|["'\\])+/
+const starts = { SPF: /^v=spf1/i, DMARC: /^v=DMARC1/, DKIM: /^v=DKIM1/ }
+const oddCharacters: readonly (readonly [RegExp, string])[] = [
+  [/[\u00a0\u2007\u202f]/, 'a no-break space'],
+  [/[\r\n]/, 'a line break'],
+  [/\p{Cc}/u, 'a control character'],
+  [/["']/, 'a quote within its text'],
+  [/[ \\]/, 'a stray character'],
+]
 
 /** Receivers join the strings of a record (RFC 7208 §3.3). */
 export function policyText(entry: Entry): string {
@@ -17,32 +25,42 @@ export function policyText(entry: Entry): string {
 /** A DKIM record may omit its version (RFC 6376 §3.6.1). */
 export function policyKind(name: string, text: string): string | undefined {
   if (/\._domainkey(\.|$)/.test(name) && /\bp=/.test(text)) return 'DKIM'
-  return Object.entries(starts).find(([, start]) => start.test(text))?.[0]
+  return Object.entries(starts).find(([, start]) => start.test(text.replace(pastedStart, '')))?.[0]
 }
 
 /** Describes each record of the set that is garbled. `host` is the full name of the set. */
 export function garbledPolicies(host: string, { name, type, entries }: RecordSet): string[] {
   return (type === 'TXT' ? entries : []).map(policyText).flatMap(text => {
     const kind = policyKind(name, text)
-    if (kind === undefined) return []
-    const what = `the ${kind} record of ${host}`
-    const odd = /[^\t -~]/u.exec(text)
-    if (odd === null)
-      return /^v=spf1[^ ]/i.test(text)
-        ? `${what} lacks its spaces: spaces and no-break spaces outside quotes are dropped`
-        : []
-    const code = `U+${odd[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
-    const character = noBreakSpaces.includes(odd[0])
-      ? 'a no-break space'
-      : 'a character that is not ASCII text'
-    const place = odd.index === 0 ? 'at its start' : `after "${text.slice(0, odd.index).slice(-30)}"`
-    return `${what} has ${character} (${code}) ${place}`
+    const flaw = kind && flawOf(kind, text)
+    return flaw ? `the ${kind} record of ${host} ${flaw}` : []
   })
+}
+
+function flawOf(kind: string, whole: string): string | undefined {
+  // A DKIM record may be folded, and no program reads its note (RFC 6376 §3.2, §3.6.1).
+  const text =
+    kind === 'DKIM' ? whole.replace(/[\r\n]|(?<=(^|;)\s*n=)[^;]*/g, '').replace(/^[ \t]+/, '') : whole
+  const odd = /^[\t '\\]|[^\t !#-~]/u.exec(text)
+  if (odd !== null) {
+    const code = `U+${odd[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
+    const [, character = 'a character that is not ASCII text'] =
+      oddCharacters.find(([pattern]) => pattern.test(odd[0])) ?? []
+    const place = odd.index === 0 ? 'at its start' : `after "${text.slice(0, odd.index).slice(-30)}"`
+    return `has ${character} (${code}) ${place}`
+  }
+  if (kind !== 'SPF')
+    return /^v=(DKIM|DMARC)1\s*[^\s;]/.test(text) ? 'lacks the semicolon after its version' : undefined
+  if (/^v=spf1[^ ]/i.test(text))
+    return 'lacks its spaces: spaces and no-break spaces outside quotes are dropped'
+  const term = invalidSpfTerm(text)
+  return term && `has the invalid term "${term.slice(0, 80)}" (receivers join its strings without spaces)`
 }
 
 /** Receivers accept one policy of each kind (RFC 7208 §4.5, RFC 7489 §6.6.3). Returns the kinds that have several. */
 export function repeatedPolicies({ name, type, entries }: RecordSet): string[] {
-  const kinds = (type === 'TXT' ? entries : []).flatMap(entry => policyKind(name, policyText(entry)) ?? [])
+  const texts = (type === 'TXT' ? entries : []).map(policyText).filter(text => !pastedStart.test(text))
+  const kinds = texts.flatMap(text => policyKind(name, text) ?? [])
   return [...new Set(kinds.filter((kind, i) => kinds.indexOf(kind) < i))]
 }
 
@@ -52,6 +70,6 @@ export function requireLegiblePolicies(host: string, set: RecordSet): void {
   if (problem === undefined) return
   throw new Fault('input/invalid', problem, {
     meaning: 'Mail servers would ignore or reject this record, so nothing was changed.',
-    hint: 'Type the record again with ordinary spaces. In a zone file, put it in straight quotes.',
+    hint: 'Type the record again with ordinary spaces. In a zone file, put it in one pair of straight quotes.',
   })
 }

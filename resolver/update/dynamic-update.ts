@@ -10,8 +10,8 @@ import type { Entry } from '../changes/change.ts'
 import { keyAuthor } from '../changes/change-key.ts'
 import type { ChangeLog } from '../changes/change-log.ts'
 import type { Draft } from '../changes/draft.ts'
+import { requireNewRecordsLegible } from '../changes/garbled-records.ts'
 import { removeImpliedRecord, showsClaimedSite } from '../changes/implied-records.ts'
-import { requireLegiblePolicies } from '../changes/mail-policies.ts'
 import { overridesWith, overrideType } from '../changes/overrides.ts'
 import { relativeName } from '../changes/record-sets.ts'
 import type { ZoneRecords } from '../changes/zone-records.ts'
@@ -154,10 +154,8 @@ function update(
   }
   for (const { name, type } of updates) if (type === undefined) removeIdleSource(draft, wanted, name)
   storeUpdate({ draft, zone: wanted, sender })
-  for (const { name, type, before = [], after } of draft.writes()) {
-    const entries = after.filter(({ data }) => !before.some(old => old.data === data))
-    requireLegiblePolicies(name, { name, type, entries })
-  }
+  for (const { name, type, before = [], after } of draft.writes())
+    requireNewRecordsLegible([{ name, type, entries: before }], [{ name, type, entries: after }], () => name)
   if (wanted.before.around.hidesHosts) for (const record of updates) requireVisible(record, wanted, draft)
 }
 
