@@ -1,50 +1,72 @@
-// Finds settings that the resolver can load, but that would have no effect.
+// Finds settings that the resolver can load, but that would have no effect, or would cancel another one.
 //
 // The page refuses new ones. Those of the file are only reported, because a refusal at the start would end DNS.
 
 import { isInNetworks, parseIpNetwork } from '../base/ip-address.ts'
-import { isHostName } from './filter/parse-block-lists.ts'
+import { nameText } from '../resolver/wire/name.ts'
 import { hardwareAddressIn } from './hardware-address.ts'
-import { isHostsLine } from './io/rule-sources.ts'
+import { ineffectiveRecords, type LocalNames } from './ineffective-records.ts'
+import { plainAddress } from './plain-address.ts'
+import { forwardRules, parseForwarder, urlHost } from './recursive/parse-forwarders.ts'
 import type { GivenSettings } from './resolver-settings.ts'
 
-/** Returns each mistake with its remedy. */
-export function ineffectiveSettings({
-  localRecords = [],
-  clients = [],
-}: Pick<GivenSettings, 'localRecords' | 'clients'>): string[] {
-  const shared = clients.flatMap(({ addresses }, i) => {
-    const earlier = clients.slice(0, i).flatMap(client => client.addresses)
-    return addresses.filter(address => earlier.some(other => hides(other, address)))
-  })
-  return [
-    ...localRecords
-      .filter(line => isHostsLine(line) && !hasHostNames(line))
-      .map(
-        line =>
-          `"${line.slice(0, 100)}" is not an address with host names. ` +
-          'Write the names without a scheme or port, as in "192.168.1.9 nas.lan".',
-      ),
-    ...[...new Set(shared)].map(
-      address =>
-        `Two clients have the address ${address}, and only the first applies. Give that one the rules of both.`,
-    ),
+/** What the resolver has made of the settings. */
+export interface AppliedSettings extends LocalNames {
+  readonly neighbours: { hardwareOf(address: string): string | undefined } | undefined
+}
+
+/** Returns each mistake with its remedy. `listening` has the resolver's own addresses, such as `127.0.0.1:53`. */
+export function ineffectiveSettings(
+  { localRecords = [], clients = [], forward = [] }: GivenSettings,
+  applied: AppliedSettings,
+  listening: readonly string[],
+): string[] {
+  const mistakes = [
+    ...ineffectiveRecords(localRecords, applied),
+    ...hiddenClients(clients, applied),
+    ...ineffectiveForwarders(forward, listening),
   ]
+  return [...new Set(mistakes)]
+}
+
+function* hiddenClients(clients: GivenSettings['clients'] & {}, { neighbours }: AppliedSettings) {
+  const entries = clients.flatMap(client => client.addresses.map(address => ({ client, address })))
+  const plain = entries.map(({ address }) => plainAddress(address))
+  for (const [i, { client, address }] of entries.entries()) {
+    const isHidden = (other: string, k: number): boolean =>
+      entries[k]!.client !== client && hides(other, plain[i]!)
+    if (plain.slice(0, i).some(isHidden))
+      yield `Two clients have the address ${address}, and only the first applies. Give that one the rules of both.`
+    const hardware = hardwareAddressIn(neighbours?.hardwareOf(plain[i]!) ?? '')
+    const winner = hardware && entries[plain.indexOf(hardware)]?.client
+    if (winner && winner !== client)
+      yield `The device at ${address} has the hardware address ${hardware}, so only the client "${winner.name}" ` +
+        `applies to it, and not "${client.name}". Give one client both addresses, and the rules of both.`
+  }
 }
 
 /** A single address precedes all networks, and an earlier network precedes those within it. */
 function hides(earlier: string, later: string): boolean {
-  const [outer, inner] = [parseIpNetwork(earlier), later.includes('/') && parseIpNetwork(later)]
-  if (outer && inner) return outer.bits <= inner.bits && isInNetworks(later.split('/')[0]!, [outer])
-  const plain = (text: string): string => hardwareAddressIn(text) ?? text.toLowerCase()
-  return plain(earlier) === plain(later)
+  if (!later.includes('/')) return earlier === later
+  const [outer, inner] = [parseIpNetwork(earlier), parseIpNetwork(later)]
+  return !!outer && !!inner && outer.bits <= inner.bits && isInNetworks(later.split('/')[0]!, [outer])
 }
 
-/** The reader of hosts files skips what is no name. */
-function hasHostNames(line: string): boolean {
-  const [, ...names] = line
-    .replace(/#.*/, '')
-    .split(/[\s,]+/)
-    .filter(Boolean)
-  return names.length > 0 && names.every(isHostName)
+function* ineffectiveForwarders(lines: readonly string[], listening: readonly string[]) {
+  for (const { domain, forwarders } of forwardRules(lines)) {
+    const text = nameText(domain).slice(0, -1)
+    if (!/^[\w.-]*$/.test(text))
+      yield `No name is in the domain "${text}" of a forwarder. Write one domain without an asterisk, as in ` +
+        '"corp.example=192.168.1.1", which includes the names below it.'
+    for (const server of forwarders.map(parseForwarder)) {
+      if (server.kind === 'file') continue
+      const address = server.address === 'localhost' ? '127.0.0.1' : plainAddress(server.address)
+      if (
+        listening.some(
+          own => own.replace(/^\w+:\/\/|\/[\w-]*$/g, '') === `${urlHost(address)}:${server.port}`,
+        )
+      )
+        yield `The forwarder ${server.label} is this resolver, which would ask itself. Name another server.`
+    }
+  }
 }

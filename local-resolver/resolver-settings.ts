@@ -120,6 +120,13 @@ export function hostIn(text: string): Name {
   return domainOf((text.includes('://') && URL.parse(text)?.hostname) || text.trim())
 }
 
+/** Like `hostIn`, also for a URL without its scheme. Such a text may be the path of a list, so no rule is made of it. */
+export function askedHostIn(text: string): Name {
+  // A number before the slash belongs to a classless reverse zone (RFC 2317).
+  const lacksScheme = /^([^./:]+\.)+[^\d./:][^./:]*[/:?#]/.test(text)
+  return hostIn(lacksScheme ? `http://${text.trim()}` : text)
+}
+
 /** Returns the domains with forwarders of their own. They are neither validated nor kept from private addresses. */
 export function forwardedDomains({ forward }: ResolverSettings): Name[] {
   return forwardRules(forward).flatMap(({ domain }) => (domain === '' ? [] : domain))

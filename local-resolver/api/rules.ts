@@ -89,6 +89,7 @@ export const ruleRoutes = defineRoutes({
       minutes: numberParameter(0, 1440),
       client: v.optional(line),
       clientRules: about(v.optional(v.picklist(['true', 'false'])), "Pauses the clients' own rules too."),
+      keepOthers: about(v.optional(v.picklist(['true', 'false'])), 'Ends only the pause for all clients.'),
     }),
     response: v.object({
       pausedUntil: about(v.nullable(v.number()), 'The end of this pause.'),

@@ -14,6 +14,8 @@ export interface PauseRequest {
   readonly client: string | undefined
   readonly minutes: number
   readonly includesClientRules: boolean
+  /** Whether the pauses of single clients outlast the end of that for all. */
+  readonly keepsOthers?: boolean
 }
 
 const pausesMax = 500
@@ -26,8 +28,8 @@ export class Pauses {
   }
 
   /** Replaces the pause of a client. With 0 minutes it ends; without a client, all pauses then end. */
-  set({ client, minutes, includesClientRules }: PauseRequest, { now, steadyNow }: Clocks): void {
-    if (minutes === 0 && client === undefined) this.#running.clear()
+  set({ client, minutes, includesClientRules, keepsOthers }: PauseRequest, { now, steadyNow }: Clocks): void {
+    if (minutes === 0 && client === undefined && !keepsOthers) this.#running.clear()
     this.#running.delete(client)
     if (minutes === 0) return
     if (client !== undefined && this.#running.size >= pausesMax) {

@@ -740,6 +740,54 @@ describe('the local resolver', { concurrency: 6 }, () => {
     assert.equal((await call('/devices', undefined, other)).status, 401)
   })
 
+  test('refuses records and forwarders that cannot take effect, and saves none of them', async t => {
+    const { call, status, lookUp, file } = await open(t, 'localRecords: [old.lan CNAME old.lan]\n')
+    assert.match(status().clientProblems.join(), /old.lan leads into a loop/)
+    const own = status().addresses[0]!
+    const records = (...lines: string[]) => ({ localRecords: ['old.lan CNAME old.lan', ...lines] })
+    const rows: [settings: object, what: RegExp][] = [
+      [records('photos.lan CNAME 192.168.77.9'), /target 192.168.77.9 of photos.lan is not a host name/],
+      [records('photos.lan CNAME http://nas.lan'), /target http:..nas.lan of photos.lan/],
+      [records('nas.lan:8080 A 192.168.77.9'), /nas.lan:8080" is not a host name/],
+      [records('192.168.77.9 nas..lan'), /not an address with host names/],
+      [records('a.lan CNAME b.lan', 'b.lan CNAME A.lan'), /a.lan leads into a loop/],
+      [records('*.home.lan CNAME nas.home.lan'), /leads into a loop/],
+      [records('a.lan CNAME b.lan', '192.168.77.9 a.lan'), /a.lan has a CNAME beside another record/],
+      [{ forward: ['*.corp.example=127.0.0.1:9'] }, /without an asterisk/],
+      [{ forward: [own] }, /is this resolver/],
+      [{ forward: [`lan=tcp://${own}`] }, /is this resolver/],
+    ]
+    for (const [settings, what] of rows) assert.match((await call('/settings', settings)).what, what)
+    assert.equal(await readFile(file, 'utf8'), 'localRecords: [old.lan CNAME old.lan]\n')
+    await call('/settings', records('*.home.lan CNAME nas.home.lan', '192.168.77.9 nas.home.lan'))
+    assert.equal(await lookUp('nas.home.lan'), '192.168.77.9')
+  })
+
+  test('its test of a forwarder finds a loop, although a rule would answer the probe', async t => {
+    const { call, status } = await open(t, 'rules: ["/probe/"]\n')
+    const { forwarders } = await call('/forwarders/test', { forward: [status().addresses[0]] })
+    assert.equal(forwarders[0].problem, 'sends the queries back to this resolver')
+  })
+
+  test('a client with a single address in any spelling precedes its network', async t => {
+    const clients = [
+      { name: 'all', addresses: ['fd77::/64'] },
+      { name: 'child', addresses: ['FD77:0:0:0:0:0:0:99'], rules: ['games.localhost'] },
+    ]
+    const { resolve } = await open(t, JSON.stringify({ clients }))
+    assert.equal((await resolve('games.localhost', 'fd77::99')).source, 'blocked by rules of child')
+  })
+
+  test('explains a URL without its scheme, and can end the common pause alone', async t => {
+    const { call } = await open(t, 'block: list.txt\n')
+    for (const url of ['ads.example/a?b=https://c', 'ads.example:8080', 'https://ads.example/'])
+      assert.equal((await call(`/why?name=${encodeURIComponent(url)}`)).source, 'blocked by list.txt')
+    await call('/pause?minutes=5&client=10.0.0.1', {})
+    await call('/pause?minutes=5', {})
+    const { pauses } = await call('/pause?minutes=0&keepOthers=true', {})
+    assert.deepEqual([pauses.length, pauses[0].client], [1, '10.0.0.1'])
+  })
+
   test('starts with clients and records of the file that have no effect, and names them', async t => {
     const clients = ['a', 'b'].map(name => ({ name, addresses: ['10.0.0.1'] }))
     const localRecords = ['192.168.1.13 http://cam.lan', '192.168.1.9 nas.lan']

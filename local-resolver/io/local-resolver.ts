@@ -161,7 +161,7 @@ export class LocalResolver implements AsyncDisposable {
       lists: [...this.policy.lists.files(), ...this.policy.services.files()],
       ...this.recursor.status(),
       clientProblems: [
-        ...ineffectiveSettings(this.settings),
+        ...this.#mistakesIn(this.settings, this.policy),
         ...this.rejected.problems(realClock.now(), this.isAllowed, client => this.devices.describe(client)),
       ],
       ...this.filters.status(),
@@ -214,9 +214,10 @@ export class LocalResolver implements AsyncDisposable {
     return this.#inTurn('', async () => {
       const before = await parseConfiguration((await this.#last.read()) ?? '', file)
       const changes = changesOf(before)
-      await this.#apply({ ...before, ...changes }, async () =>
-        this.#last.keep(await writeConfiguration(file, changes), this.log),
-      )
+      await this.#apply({ ...before, ...changes }, async policy => {
+        this.#requireEffective(changes, policy)
+        await this.#last.keep(await writeConfiguration(file, changes), this.log)
+      })
       this.hasFile = true
     })
   }
@@ -314,6 +315,17 @@ export class LocalResolver implements AsyncDisposable {
         if (retried === undefined || text === retried) this.#report(error, text)
       }
     })
+  }
+
+  #mistakesIn(settings: GivenSettings, policy: NamePolicy): string[] {
+    return ineffectiveSettings(settings, policy, this.listeners.addresses)
+  }
+
+  /** The mistakes that are in effect already must not block other changes. */
+  #requireEffective(changes: GivenSettings, policy: NamePolicy): void {
+    const known = new Set(this.#mistakesIn(this.settings, this.policy))
+    const mistake = this.#mistakesIn(changes, policy).find(text => !known.has(text))
+    if (mistake !== undefined) throw new Fault('input/invalid', mistake)
   }
 
   #warnOfLine(what: string): void {

@@ -5,6 +5,7 @@ import { isUrl } from '../../base/io/download-lists.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { networkTest, withoutInterface } from '../../resolver/io/allowed-clients.ts'
 import { isWithin, type Name } from '../../resolver/wire/name.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { type Rrset, setsByOwner } from '../../resolver/zone/rrset.ts'
 import type { Client } from '../api/settings.ts'
 import { type BlockedNames, type Decision, hasRewrites } from '../filter/blocked-names.ts'
@@ -12,6 +13,7 @@ import type { RuleSet } from '../filter/compose-filter.ts'
 import { type BlockListOptions, BlockLists, type ListSource } from '../filter/io/block-list-files.ts'
 import { type LocalTime, scheduleState, TimeZone } from '../filter/schedules.ts'
 import { hardwareAddressIn } from '../hardware-address.ts'
+import { plainAddress } from '../plain-address.ts'
 import { forwardRules, isPublicForwarder } from '../recursive/parse-forwarders.ts'
 import { namesWithPublicRecords } from '../recursive/public-records.ts'
 import { domainOf, forwardedDomains, type ResolverSettings } from '../resolver-settings.ts'
@@ -34,6 +36,7 @@ export class NamePolicy implements Disposable {
   hosts: BlockedNames['hosts'] = new Map()
   readonly publicHosts: ReadonlySet<Name>
   records: ReadonlyMap<Name, readonly Rrset[]> = new Map()
+  inlineRecords: readonly ResourceRecord[] = []
   /** Set only if a client has a hardware address. */
   readonly neighbours: Neighbours | undefined
   readonly #clientsByHardware = new Map<string | undefined, Client>()
@@ -118,7 +121,9 @@ export class NamePolicy implements Disposable {
     if (device !== undefined) return device
     if (this.#clientsByAddress.has(address)) return this.#clientsByAddress.get(address)
     const matching = this.#clients.filter(({ has }) => has(address)).map(({ client }) => client)
-    const client = matching.find(({ addresses }) => addresses.includes(address)) ?? matching[0]
+    const plain = plainAddress(address)
+    const client =
+      matching.find(({ addresses }) => addresses.map(plainAddress).includes(plain)) ?? matching[0]
     if (this.#clientsByAddress.size >= clientsKept) this.#clientsByAddress.clear()
     this.#clientsByAddress.set(address, client)
     return client
@@ -186,6 +191,7 @@ export class NamePolicy implements Disposable {
     const { rules, lists } = this.#sources.get(undefined)!
     const read = [...rules, ...lists].map(source => this.lists.get(source))
     this.records = setsByOwner(read.flatMap(({ records }) => records))
+    this.inlineRecords = read.flatMap(({ source, records }) => (source.text === undefined ? [] : records))
     this.hosts = new Map()
     for (const [name, addresses] of read.flatMap(({ rules }) => [...rules.hosts]))
       this.hosts.set(name, [...(this.hosts.get(name) ?? []), ...addresses])

@@ -61,10 +61,15 @@ export function openResponder(
     const denial = bareName(name, type)
     return denial && parts.recursor.asksPublicForwarder(name, client) ? denial : undefined
   }
+  // A probe that comes back shows a loop of forwarders, unless a rule answers it before the recursor sees it.
   const answer = (name: Name, type: number, client: string) =>
-    local.answer(name, type, client) ??
-    parts.provedAnswer(name, type, client)?.then(proved => local.inspectProved(name, type, proved, client)) ??
-    withheld(name, type, client)
+    parts.recursor.isProbe(name)
+      ? undefined
+      : (local.answer(name, type, client) ??
+        parts
+          .provedAnswer(name, type, client)
+          ?.then(proved => local.inspectProved(name, type, proved, client)) ??
+        withheld(name, type, client))
   const responder = createLocalResponder({
     repeated,
     recursor,

@@ -12,7 +12,7 @@ import { scheduleOf } from '../filter/compose-filter.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { isClientAddress } from '../io/name-policy.ts'
 import { verdictOf } from '../recursive/query-outcome.ts'
-import { hostIn } from '../resolver-settings.ts'
+import { askedHostIn } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'
 import { withheldProblem } from './status.ts'
 
@@ -22,11 +22,12 @@ export function ruleHandlers(resolver: LocalResolver): Handlers<typeof ruleRoute
       const type = parseType(query.type)
       if (type === undefined) throw new Fault('input/invalid', `"${query.type}" is not a record type`)
       const asked = isAdmitted && query.client ? deviceIn(resolver, query.client) : client
-      return explain(resolver, hostIn(query.name), type, asked, isAdmitted)
+      return explain(resolver, askedHostIn(query.name), type, asked, isAdmitted)
     },
-    pause({ query: { minutes, client: typed, clientRules } }) {
+    pause({ query: { minutes, client: typed, clientRules, keepOthers } }) {
       const client = typed === undefined ? undefined : deviceIn(resolver, typed)
-      resolver.filters.pause({ client, minutes, includesClientRules: clientRules === 'true' })
+      const includesClientRules = clientRules === 'true'
+      resolver.filters.pause({ client, minutes, includesClientRules, keepsOthers: keepOthers === 'true' })
       const { pauses } = resolver.filters.status()
       return { pausedUntil: pauses.find(pause => pause.client === client)?.until ?? null, pauses }
     },

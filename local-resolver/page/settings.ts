@@ -5,7 +5,6 @@ import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { parse } from '../../base/schema.ts'
 import { type EditableSettings, editableSettings, type settingsRoutes } from '../api/settings.ts'
-import { ineffectiveSettings } from '../ineffective-settings.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { requireNoNewFile } from '../recursive/parse-forwarders.ts'
 import { type GivenSettings, mergeSettings } from '../resolver-settings.ts'
@@ -20,7 +19,6 @@ export function settingsHandlers(resolver: LocalResolver): Handlers<typeof setti
         const changes = body as GivenSettings
         requireUnchanged(expected, editableIn(before))
         requireUrls(changes, before)
-        requireEffective(changes, before)
         requireNoNewFile(changes.forward ?? [], before.forward ?? [])
         return changes
       })
@@ -41,13 +39,6 @@ function requireUnchanged(expected: object, now: Readonly<Record<string, unknown
       hint: 'Reload the page, and make your change again.',
     })
   }
-}
-
-/** What the file has already must not block other changes. */
-function requireEffective(changes: GivenSettings, before: GivenSettings): void {
-  const known = ineffectiveSettings(before)
-  const mistake = ineffectiveSettings(changes).find(text => !known.includes(text))
-  if (mistake !== undefined) throw new Fault('input/invalid', mistake)
 }
 
 /** The resolver may read files that its users may not, and would show them a line of these. */

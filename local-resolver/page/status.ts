@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import type { ResolverStatus, statusRoutes } from '../api/status.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { forwardRules, requireNoNewFile } from '../recursive/parse-forwarders.ts'
-import { hostIn } from '../resolver-settings.ts'
+import { askedHostIn } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'
 
 const testedMax = 100
@@ -18,7 +18,7 @@ export function statusHandlers(resolver: LocalResolver): Handlers<typeof statusR
       const access = { isAdmitted, hasPassword: resolver.settings.passwordHash !== '' }
       return { ...(isAdmitted ? status : withoutNames(status)), access }
     },
-    flush: ({ query }) => ({ removed: resolver.flush(hostIn(query.name)) }),
+    flush: ({ query }) => ({ removed: resolver.flush(askedHostIn(query.name)) }),
     check: async () => ({ checks: await resolver.check() }),
     async testForwarders({ body }) {
       const rules = forwardRules(body.forward)

@@ -11,7 +11,7 @@ import { type LocalResponderOptions, localResolution } from './responder.ts'
 
 type Local = LocalResponderOptions['local']
 
-const aliasesMax = 11
+export const aliasesMax = 11
 
 /** Returns `local` with the answers for the targets of its aliases. */
 export function followAliases(

@@ -23,7 +23,7 @@ export function RunningPauses() {
             <button
               type="button"
               aria-label={pause.client && `Block again for ${pause.client}`}
-              onClick={() => change.run(pausePath('0', pause.client))}
+              onClick={() => change.run(`${pausePath('0', pause.client)}&keepOthers=true`)}
             >
               Block again
             </button>

@@ -189,10 +189,15 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     this.#upstreams.close()
   }
 
+  /** Returns whether this resolver is testing a forwarder with the name. */
+  isProbe(name: Name): boolean {
+    return this.link.probedNames.size > 0 && this.link.probedNames.has(name)
+  }
+
   /** `name` is in lower case. */
   resolve(name: Name, type: number, wanted?: ResolveOptions): Promise<Resolution> {
     const { nat64, probedNames } = this.link
-    if (probedNames.size > 0 && probedNames.has(name)) {
+    if (this.isProbe(name)) {
       probedNames.set(name, true)
       return Promise.resolve(localResolution(rcodes.REFUSED, [], { ttlS: 0, source: 'a loop of forwarders' }))
     }
