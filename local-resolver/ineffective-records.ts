@@ -18,7 +18,7 @@ import { targetOf } from './recursive/read-zone-answer.ts'
 export interface LocalNames {
   readonly hosts: BlockedNames['hosts']
   readonly records: ReadonlyMap<Name, readonly Rrset[]>
-  /** Those lines of `localRecords` that have the format of a zone file. */
+  /** The lines of `localRecords` that have the format of a zone file. */
   readonly inlineRecords: readonly ResourceRecord[]
 }
 

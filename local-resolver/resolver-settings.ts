@@ -120,7 +120,7 @@ export function hostIn(text: string): Name {
   return domainOf((text.includes('://') && URL.parse(text)?.hostname) || text.trim())
 }
 
-/** Like `hostIn`, also for a URL without its scheme. Such a text may be the path of a list, so no rule is made of it. */
+/** Like `hostIn`, also for a URL without its scheme. That may be the path of a list, so it makes no rule. */
 export function askedHostIn(text: string): Name {
   // A number before the slash belongs to a classless reverse zone (RFC 2317).
   const lacksScheme = /^([^./:]+\.)+[^\d./:][^./:]*[/:?#]/.test(text)

@@ -186,6 +186,12 @@ for (const [text, warning] of [
     assert.match(zoneWarnings('example.com', read(text).sets).join(), warning))
 }
 
+test('records that the old provider serves get a warning, and do not stop a move', () => {
+  const zone = read('@ TXT "v=spf1 mx" "-all"\nhelp CNAME elb.example.net/.\n')
+  requireImportable('example.com', zone, {})
+  assert.match(zoneWarnings('example.com', zone.sets).join(), /invalid term "mx-all".*is not a host name/)
+})
+
 test('an ALIAS gets a warning if its target is known to have no address', async () => {
   const codes: Record<string, string> = {
     'gone.test. A': 'ENOTFOUND',

@@ -50,7 +50,8 @@ ok\t\t\tCNAME\tok.ads.test.
 $ORIGIN shop.test.rpz.example.
 ns\t\t\tA\t0.0.0.0
 `,
-  'as dig writes it': `; <<>> DiG <<>> AXFR rpz.example\nrpz.example. 300 IN ${soa}\n${absolute}rpz.example. 300 IN ${soa}
+  'as dig writes it': `; <<>> DiG <<>> AXFR rpz.example
+rpz.example. 300 IN ${soa}\n${absolute}rpz.example. 300 IN ${soa}
 key. 0 ANY TSIG hmac-sha256. 1 300 4 AAAA 1 NOERROR 0
 ;; XFR size: 6 records\n`,
 }

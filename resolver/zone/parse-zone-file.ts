@@ -152,7 +152,7 @@ export class MasterReader implements MasterFile {
     this.file = outer
   }
 
-  /** Parses the next whole entries of a file, and keeps none of the results. Positions count from the start of `text`. */
+  /** Parses the next whole entries of a file, and keeps none of the results. Positions are within `text`. */
   readPart(text: string): MasterFile {
     this.read(text, this.options.file, 0)
     const { records, positions, errors, notes } = this

@@ -107,14 +107,14 @@ test('a large list is compiled once, and again only if it or its compiled file h
   assert.deepEqual(await compiledFiles(), [])
 })
 
-test('a compiled file has the key and layout of release 0.8.0, so that an upgrade compiles nothing', async t => {
+test('a compiled file has the key and layout of release 0.11.0, so that an upgrade compiles nothing', async t => {
   const { source, folder, compiledFiles } = await setUp(t)
   await writeFile(source.file, text)
   using lists = new CompiledLists(folder, silentLog)
   await lists.load({ id: 'list', path: source.file, version: '1', kind: 'block', isDownloaded: false })
   const bytes = await readFile((await compiledFiles())[0]!)
   const { key, ...rest } = deserialize(bytes.subarray(8))
-  assert.equal(key, '2 0.8.0 block false 1')
+  assert.equal(key, '2 0.11.0 block false 1')
   assert.deepEqual(Object.keys(rest), ['counts', 'rules', 'firstLines', 'table', 'startCount'])
 })
 
