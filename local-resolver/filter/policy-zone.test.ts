@@ -73,9 +73,11 @@ test('entries that cannot be applied are counted, and do not keep inline rules f
     assert.deepEqual(read(text), { names: 0, ignored: 1, invalid: undefined, blocked: [] }, text)
 })
 
-test('a parenthesis that stays open loses no policy', () => {
-  const { names, ignored } = read(`@ SOA localhost. root.localhost. (\n1 2 3 4 5\n${policies}`)
-  assert.deepEqual([names, ignored], [4, 1])
+test('a damaged SOA record loses no policy', () => {
+  const zone = zones['as BIND writes it']
+  const unclosed = `@ SOA localhost. root.localhost. (\n1 2 3 4 5\n${policies}`
+  for (const text of [zone.replace('3600', 'soon'), zone.replace('\t)', ''), unclosed])
+    assert.deepEqual(read(text), { ...read(zone), ignored: 1 })
 })
 
 test('only the wildcard of the zone itself blocks every name', () => {

@@ -53,13 +53,15 @@ export class PolicyZone {
     const name = owner === undefined ? undefined : unlessFault(() => absoluteName(owner, this.#reader.origin))
     if (name !== undefined) return [this.#policyOf(name, block)!]
     const type = typeIn(withOwner, line)
+    const isDirective = /^\$(TTL|ORIGIN)\b/i.test(line)
     if (this.isInEntry) {
-      if (type !== types.CNAME) return this.#take(`${this.#begun}\n${line}`)
+      if (type !== types.CNAME && !isDirective) return this.#take(`${this.#begun}\n${line}`)
       // A missing parenthesis must not swallow the policies after it.
+      this.#parse(this.#begun)
       this.#begun = ''
       return ['unsupported', ...this.#take(line)]
     }
-    if (/^\$(TTL|ORIGIN)\b/i.test(line)) return this.#take(line)
+    if (isDirective) return this.#take(line)
     if (isIndented && typeIn(withoutOwner, line) !== undefined) return this.#take(` ${line}`)
     return type === undefined || hostLine.test(line) ? undefined : this.#take(line)
   }
@@ -68,9 +70,17 @@ export class PolicyZone {
     const unquoted = entry.includes('(') ? entry.replace(/\\.|"[^"]*"/g, '') : ''
     const isOpen = unquoted.lastIndexOf('(') > unquoted.lastIndexOf(')')
     this.#begun = isOpen && entry.length <= entryCharactersMax ? entry : ''
-    if (this.isInEntry) return []
+    return this.isInEntry ? [] : this.#parse(entry)
+  }
+
+  #parse(entry: string): Policy[] {
     const { records, errors } = this.#reader.readPart(Buffer.from(entry).toString('latin1'))
-    if (errors.length > 0) return [/^\$|\s(SOA|NS)\s/i.test(entry) ? 'unsupported' : 'invalid']
+    if (errors.length > 0) {
+      // The owner of a damaged SOA record still names the zone.
+      const repaired = entry.replace(/\sSOA\s.*/is, ' SOA . . 0 0 0 0 0')
+      if (repaired !== entry) this.#parse(repaired)
+      return [/^\$|\s(SOA|NS)\s/i.test(entry) ? 'unsupported' : 'invalid']
+    }
     return records.flatMap(record => this.#policyOf(record.name, record) ?? [])
   }
 
