@@ -86,7 +86,7 @@ async function teamSites(chain: OpenChain, team: Team, account: string): Promise
   })
 }
 
-function contentOf(contenthash: string): Pick<OwnSite, 'cid' | 'follows'> {
+export function contentOf(contenthash: string): Pick<OwnSite, 'cid' | 'follows'> {
   const follows = followsText(contenthash)
   return { cid: cidOf(contenthash) ?? null, ...(follows && { follows }) }
 }

@@ -15,7 +15,7 @@ export interface UndoOptions {
   readonly ifLive?: string | undefined
 }
 
-const noVersion = 'none'
+export const noVersion = 'none'
 
 /** Takes the contenthashes before and after a change. Returns undefined if no command undoes it. */
 export function undoArgsOf(label: string, before: string, after: string): string[] | undefined {

@@ -99,7 +99,7 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
 }
 
 /** Leaves out the chosen heir, the sites that were searched for services, and what the member knew: none is revoked. */
-const consequencesOf = (removal: Removal): object => ({
+export const consequencesOf = (removal: Removal): object => ({
   ...removal,
   heir: undefined,
   exposure: undefined,

@@ -68,8 +68,6 @@ interface WantedRole extends AsksFirst, Warns {
   readonly role: TeamRole
   readonly sites?: Sites | undefined
   readonly domains?: readonly string[] | undefined
-  /** The member's role, sites and domains as a form has shown them, as a JSON array. */
-  readonly shown?: string | undefined
 }
 
 function reachAfter(before: ListedMember, wanted: WantedRole): Reach {
@@ -93,13 +91,6 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
   const list = await requireAdministrator(chain, wallet.address)
   const before = findMember(list.members, wanted.member)
   const { account } = before
-  if (
-    wanted.shown !== undefined &&
-    wanted.shown !== JSON.stringify([before.role, before.sites, before.domains])
-  )
-    throw new Fault('input/invalid', `the rights of ${before.name} have changed since the form was opened`, {
-      hint: 'Close it, and make your change again.',
-    })
   const unchanged = { before, after: before, endedInvitations: [], endedDevices: [], block: undefined }
   if (before.role === role && (wanted.sites ?? wanted.domains) === undefined) return unchanged
   const { sites, domains } = reachAfter(before, wanted)

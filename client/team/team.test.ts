@@ -252,11 +252,8 @@ describe('the administration of a private network', () => {
     assert.deepEqual(warnings, Array(2).fill('There is no site shpo yet. Check the spelling.'))
   })
 
-  test('a form that has shown other rights changes nothing', async () => {
-    const change = (sites: string[]) =>
-      setRole(chain, ada, { member: 'vera', role: 'publisher', shown: JSON.stringify(['viewer', sites, []]) })
-    await assert.rejects(change(['blog']), /rights of vera have changed/)
-    await change(['shop'])
+  test('a role without sites keeps the present ones', async () => {
+    await setRole(chain, ada, { member: 'vera', role: 'publisher' })
     assert.deepEqual(await rightsOf('vera'), ['publisher', ['shop']])
   })
 

@@ -100,11 +100,9 @@ export interface PlanOverview
   readonly name: string
   readonly gasWei: string
   readonly rentWei: string
-  /** Content hash of the version that was live. Any other one stops the publication. */
-  readonly comparedWith: string
-  /** Only the first changes are listed. `changed` counts all of them. */
+  /** Content hash of the version that was live, or null for a free name. Any other one stops the publication. */
+  readonly comparedWith: string | null
   readonly changes: readonly FileChange[]
-  readonly changed: number
   /** Paths of files that are not published. */
   readonly skipped: readonly string[]
 }

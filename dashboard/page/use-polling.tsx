@@ -1,8 +1,9 @@
 // Repeats a request while a page is open, and returns the last answer.
 
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { ask } from './api.ts'
 import { afterFailure, type ShownAnswer } from './shown-answer.ts'
+import { useRefresh } from './use-refresh.tsx'
 import { runAction } from './wallet/run-action.ts'
 
 /**
@@ -13,33 +14,26 @@ export function useAnswer<Answer>(
   path: string,
   query: string | undefined,
   round = 0,
-  repeatMs = 10_000,
+  repeatMs?: number,
 ): ShownAnswer<Answer> & { readonly retry: () => void } {
   const [attempt, retry] = useRound()
   const [shown, setShown] = useState<ShownAnswer<Answer>>({ question: '', answer: undefined, problem: '' })
-  // Another round repeats the same request.
-  useEffect(() => {
-    if (query === undefined) return undefined
-    let timer = 0
-    let isOver = false
-    const question = `${path}?${query}`
-    const repeat = async (): Promise<void> => {
-      try {
-        const fields = Object.fromEntries(new URLSearchParams(query))
-        const action = /^\/do\/(.+)/.exec(path)?.[1]
-        const answer = await (action ? runAction<Answer>(action, fields) : ask<Answer>(path, fields))
-        if (!isOver) setShown({ question, answer, problem: '' })
-      } catch (error) {
-        if (!isOver) setShown(before => afterFailure(before, question, error as Error))
-      }
-      if (!isOver) timer = window.setTimeout(repeat, repeatMs)
-    }
-    void repeat()
-    return () => {
-      isOver = true
-      clearTimeout(timer)
-    }
-  }, [path, query, round, attempt, repeatMs])
+  const question = `${path}?${query}`
+  const read = (): Promise<() => void> => {
+    const fields = Object.fromEntries(new URLSearchParams(query))
+    const action = /^\/do\/(.+)/.exec(path)?.[1]
+    return (action ? runAction<Answer>(action, fields) : ask<Answer>(path, fields)).then(
+      answer => () => setShown({ question, answer, problem: '' }),
+      error => () => setShown(before => afterFailure(before, question, error as Error)),
+    )
+  }
+  const hasAnswer = shown.question === question && shown.answer !== undefined
+  useRefresh(query === undefined ? undefined : { read, hasAnswer, repeatMs }, [
+    question,
+    round,
+    attempt,
+    repeatMs,
+  ])
   return { ...shown, retry }
 }
 

@@ -6,6 +6,7 @@ import { requireOperation } from './run-operation.ts'
 test('the page can name no file, wallet or endpoint of the machine', () => {
   const site = 'mysite'
   const version = `b${'a'.repeat(58)}`
+  const shown = { cid: version }
   const refused: [name: string, input: unknown][] = [
     ['publish', { folder: '/etc', site }],
     ['constructor', {}],
@@ -14,14 +15,14 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
     ['site.check', { site, server: '127.0.0.2' }],
     ['site.check', { site: '../other' }],
     ['version.diff', { before: '.', after: '..' }],
-    ['version.promote', { site, version, folder: '/etc' }],
-    ['version.rollback', { site, version, network: { rpc: 'http://127.0.0.1:1' } }],
+    ['version.promote', { site, version, shown, folder: '/etc' }],
+    ['version.rollback', { site, version, shown, network: { rpc: 'http://127.0.0.1:1' } }],
     ['site.followOutput', { site, wallet: 'other.json' }],
-    ['origin.connect', { site, origin: 'https://example.com', ca: '/etc/hosts' }],
+    ['origin.connect', { site, shown, origin: 'https://example.com', ca: '/etc/hosts' }],
     ['origin.purge', { site, urls: Array.from({ length: 501 }, () => '/') }],
-    ['rule.add', { site, action: 'maintenance', options: { page: 'page.html' } }],
-    ['rule.add', { site, action: 'block', options: { addressFile: ['list.txt'] } }],
-    ['rule.add', { site, action: 'block', options: { exceptAddressFile: ['list.txt'] } }],
+    ['rule.add', { site, shown: null, action: 'maintenance', options: { page: 'page.html' } }],
+    ['rule.add', { site, shown: null, action: 'block', options: { addressFile: ['list.txt'] } }],
+    ['rule.add', { site, shown: null, action: 'block', options: { exceptAddressFile: ['list.txt'] } }],
     ['site.statistics', { sites: [site], days: 401 }],
   ]
   for (const [name, input] of refused)
@@ -30,8 +31,9 @@ test('the page can name no file, wallet or endpoint of the machine', () => {
       error => isFault(error, 'input/invalid'),
       `${name} ${JSON.stringify(input)}`,
     )
-  assert.deepEqual(requireOperation({ name: 'version.promote', input: { site, version } }).input, {
+  assert.deepEqual(requireOperation({ name: 'version.promote', input: { site, version, shown } }).input, {
     site,
     version,
+    shown,
   })
 })

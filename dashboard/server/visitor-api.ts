@@ -42,7 +42,6 @@ import { actions } from './wallet-actions.ts'
 const jsonBytesMax = 100_000
 /** An action may carry a stored value of 1 MiB, whose characters JSON may escape. */
 const actionBytesMax = 8 * 1024 * 1024
-const changesShown = 200
 
 /** An action that only reads does not ask the wallet in a browser, and so reads without authentication. */
 const noWallet: OpenWallet = () => Promise.reject(new Fault('wallet/refused', 'no key has signed in'))
@@ -247,7 +246,7 @@ export class VisitorRoutes implements AsyncDisposable {
     }
     const request = { network: await this.#findNetwork(), name, makePublic, openWallet, askToAllow }
     await using chain = await openToRead(request.network, openWallet)
-    const comparedWith = liveContenthash(await readRights(chain, name))
+    const rights = await readRights(chain, name)
     const plan = await this.#folders.use({ account, id, isLocal }, sent =>
       planPublication({ ...request, ...sent }, true, account),
     )
@@ -261,14 +260,9 @@ export class VisitorRoutes implements AsyncDisposable {
       ...(plan.refusal !== undefined && { refusal: plan.refusal }),
       gasWei: `${gasWei}`,
       rentWei: `${rentWei}`,
-      comparedWith,
-      // The page asks before a version lifts the limit on its edges.
-      changes: changes.filter(({ path }, i) => i < changesShown || path === policyFile),
-      changed: changes.length,
-      skipped: skipped
-        .filter(isWorthNoting)
-        .map(({ path }) => path)
-        .slice(0, changesShown),
+      comparedWith: rights.isFree ? null : liveContenthash(rights),
+      changes,
+      skipped: skipped.filter(isWorthNoting).map(({ path }) => path),
       foldersWithoutIndex,
       ruleNotes: [...findings, ...ruleNotes],
     }

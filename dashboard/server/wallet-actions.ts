@@ -2,6 +2,7 @@
 // The work is done here, by the same functions as the commands; the wallet in the browser only signs.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { readRights } from '../../client/access/rights.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
@@ -9,6 +10,7 @@ import type { OnProgress } from '../../client/operations/progress.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
 import { previewFolder } from '../../client/publish/preview.ts'
+import { openChainOf } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { pageWarnings, requestPages, servingAddresses } from '../../client/publish/request-pages.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
@@ -26,14 +28,10 @@ export const actions: Readonly<Record<string, Action>> = {
 
   publish: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
-      const liveBeforeBuild = textOf(fields.comparedWith) || undefined
+      const liveBeforeBuild = await requireCompared(request, fields)
       const done = await publishFolder({ ...request, liveBeforeBuild }).catch(cause => {
-        if (liveBeforeBuild === undefined || !isFault(cause, 'publish/conflict')) throw cause
-        throw new Fault(cause.code, `${request.name} has changed since this folder was compared with it`, {
-          meaning: 'The folder may lack that change, so it was not made live.',
-          hint: 'Choose "Show changes" again.',
-          cause,
-        })
+        if (!isFault(cause, 'publish/conflict')) throw cause
+        throw changedSince(request, cause)
       })
       await warnOfPages(request, { ...done, liveAt: servingAddresses(done) })
       const { root, urls, edges, files, bytes } = done
@@ -42,6 +40,7 @@ export const actions: Readonly<Record<string, Action>> = {
 
   preview: (context, fields) =>
     withFolder(context, fields, async (request, key) => {
+      await requireCompared(request, fields)
       const { urls, cid, expiresAt, ...preview } = await previewFolder(request)
       await warnOfPages(request, { urls, ...preview })
       const { suffix } = context.network
@@ -56,6 +55,22 @@ async function warnOfPages(
   version: Parameters<typeof requestPages>[1],
 ): Promise<void> {
   for (const text of pageWarnings(await requestPages(request, version))) request.onWarning?.(text)
+}
+
+function changedSince({ name }: FolderRequest, cause?: unknown): Fault {
+  return new Fault('publish/conflict', `${name} has changed since this folder was compared with it`, {
+    meaning: 'The folder may lack that change, so it was not made live.',
+    hint: 'Choose "Show changes" again.',
+    cause,
+  })
+}
+
+/** Returns the content hash of the plan. A name that was free must still be, or its secrets are a colleague's. */
+async function requireCompared(request: FolderRequest, { comparedWith }: Fields): Promise<string> {
+  if (typeof comparedWith === 'string') return comparedWith
+  await using chain = await openChainOf(request, request.network.edges)
+  if (!(await readRights(chain, request.name)).isFree) throw changedSince(request)
+  return '0x'
 }
 
 /** The first address is the one that opens in the visitor's browser. */

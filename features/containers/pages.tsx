@@ -62,7 +62,8 @@ function Application({ site: { name } }: SiteProps) {
         label="Scale"
         title={`Scale ${name}`}
         operation="app.scale"
-        input={({ count }) => ({ site: name, count: Number(count), ifCount: application.count })}
+        shown={application}
+        input={({ count }) => ({ site: name, count: Number(count) })}
         command={({ count = '' }) => ({ command: 'app scale', arguments: [name, count] })}
         done="The machines run the application."
       >

@@ -54,6 +54,7 @@ function ServiceList({ name }: { readonly name: string }) {
             title={`Remove ${title}`}
             isDangerous
             operation="service.remove"
+            shown={{ addresses, port }}
             input={() => ({ name: title, under: domain, type, host: addresses[0] })}
             command={() => ({
               command: 'service remove',

@@ -2,11 +2,19 @@
 
 import * as v from 'valibot'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { digestOf, requireShown } from '../../client/operations/shown-plan.ts'
-import { requireYes } from '../../client/operations/signed-request.ts'
+import { isFault } from '../../base/fault.ts'
 import { migrationsFrom } from '../../client/project/wrangler-databases.ts'
 import { objectBytesMax } from '../../dashboard/overviews/action-events.ts'
-import { flag, operation, site, text, whole } from '../../dashboard/server/operations/operation.ts'
+import {
+  flag,
+  type OperationContext,
+  reading,
+  site,
+  text,
+  unconditional,
+  whole,
+} from '../../dashboard/server/operations/operation.ts'
+import { replacement } from '../../dashboard/server/operations/replacement.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { bucketName } from '../../edge/sites/link-options.ts'
 import { migrationList } from '../../services/key-value/api/database-options.ts'
@@ -19,6 +27,7 @@ import {
   listBuckets,
   listObjects,
   listValues,
+  type ObjectRequest,
   putObject,
   queryDatabase,
   withAccess,
@@ -40,8 +49,34 @@ const word = text(65_535)
 /** Larger values are for `inxt kv put`. */
 const editedLengthMax = 2 * 1024 * 1024
 
+type Request = OperationContext['request']
+
+const storedValue = {
+  /** The digest is empty for a type of Redis that has no bytes to show, such as a list. */
+  shown: v.nullable(v.object({ digest: text(64) })),
+  what: ({ key }: { readonly key: string }) => `The value of ${key}`,
+  async current(input: { readonly site: string; readonly key: string }, request: Request) {
+    const { keys } = await listValues({ ...input, ...request, prefix: input.key, limit: 1 })
+    if (keys[0]?.key !== input.key) return undefined
+    const bytes = await getValue({ ...input, ...request }).catch(error => {
+      if (isFault(error, 'input/invalid')) return undefined
+      throw error
+    })
+    return { digest: valueDigest(bytes) ?? '' }
+  },
+}
+
+const storedObject = {
+  shown: v.nullable(v.object({ sizeBytes: v.number(), uploadedAt: v.number() })),
+  what: ({ key }: { readonly key: string }) => `The object ${key}`,
+  async current(input: Pick<ObjectRequest, 'site' | 'isPreview' | 'bucket' | 'key'>, request: Request) {
+    const { objects } = await listObjects({ ...input, ...request, prefix: input.key, limit: 1 })
+    return objects.find(one => one.key === input.key)
+  },
+}
+
 export const operations = {
-  'value.list': operation({
+  'value.list': reading({
     input: {
       site,
       prefix: v.optional(word),
@@ -50,69 +85,65 @@ export const operations = {
     },
     run: (input, { request }) => listValues({ ...input, ...request }),
   }),
-  'home.get': operation({
+  'home.get': reading({
     input: { site },
     run: (input, { request }) => homeEdge({ ...input, ...request }),
   }),
-  'home.set': operation({
+  'home.set': replacement({
     input: { site, edge: word },
+    shown: v.object({ home: v.nullish(v.string()) }),
+    what: () => 'The home edge',
+    current: ({ site }, request) => homeEdge({ ...request, site }),
     run: (input, { request }) => homeEdge({ ...input, ...request }),
   }),
-  'value.get': operation({
+  'value.get': reading({
     input: { site, key: word },
     async run(input, { request }) {
       const bytes = Buffer.from(await getValue({ ...input, ...request }))
       return {
         text: fromUtf8(bytes) ?? null,
         base64: bytes.toString('base64'),
-        digest: digestOf(bytes.toString('base64')),
+        digest: valueDigest(bytes)!,
       }
     },
   }),
-  'value.put': operation({
-    input: { site, key: word, value: text(editedLengthMax), shown: v.optional(text(64)) },
+  'value.put': replacement({
+    input: { site, key: word, value: text(editedLengthMax) },
+    ...storedValue,
+    question: ({ key }) => `${key} has a value, which cannot be restored. Replace it?`,
+    // The store checks the digest too, because functions may write at any moment.
     run: ({ site, key, value, shown }, { request }) =>
-      withAccess({ site, ...request }, async access => {
-        const values = new SiteValues(access)
-        const stored = shown === undefined ? undefined : await values.get(key)
-        if (stored)
-          requireShown(
-            shown,
-            stored.toString('base64'),
-            `${key} has changed since it was opened.`,
-            'Open it again.',
-          )
-        else if ((await values.list({ prefix: key, after: '', countMax: 1 })).keys[0]?.key === key)
-          await requireYes(request, `${key} has a value, which cannot be restored. Replace it?`)
-        await values.put(key, utf8(value), valueDigest(stored))
-      }),
+      withAccess({ site, ...request }, access =>
+        new SiteValues(access).put(key, utf8(value), shown?.digest || undefined),
+      ),
   }),
-  'value.delete': operation({
+  'value.delete': replacement({
     input: { site, key: word },
+    ...storedValue,
     run: (input, { request }) => deleteValue({ ...input, ...request }),
   }),
-  'database.list': operation({
+  'database.list': reading({
     input: data,
     run: ({ site, isPreview }, { request }) =>
       withAccess({ site, ...request }, async at => (await remoteDatabases(at, isPreview)).usable, {
         empty: [],
       }),
   }),
-  'database.migrate': operation({
+  'database.migrate': unconditional({
     input: { ...database, files: migrationList.entries.files, dryRun: flag },
     async run({ database: name, files, ...input }, { request }) {
       const choose = async () => [{ name, migrations: migrationsFrom(files) }]
       return (await migrateDatabases({ ...input, ...request }, { choose }))[0]!
     },
   }),
-  'database.query': operation({
+  'database.query': unconditional({
     input: { ...database, sql: text(100_000) },
     async run(input, { request }) {
       const result = await queryDatabase({ ...input, ...request })
       return { ...result, rows: result.rows.slice(0, rowsShown), rowCount: result.rows.length }
     },
   }),
-  'database.points': operation({
+  'database.points': reading({
     input: data,
     run: async (input, { request }) =>
       (await listRestorePoints({ ...input, ...request })).map(point => ({
@@ -120,19 +151,19 @@ export const operations = {
         text: pointText(point),
       })),
   }),
-  'database.restore': operation({
+  'database.restore': unconditional({
     input: { ...database, point: text(64) },
     run: (input, { request }) => restoreDatabase({ ...input, ...request }),
   }),
-  'bucket.list': operation({
+  'bucket.list': reading({
     input: data,
     run: (input, { request }) => listBuckets({ ...input, ...request }),
   }),
-  'object.list': operation({
+  'object.list': reading({
     input: { ...bucket, prefix: key, after: v.optional(key) },
     run: (input, { request }) => listObjects({ ...input, ...request, limit: 50 }),
   }),
-  'object.get': operation({
+  'object.get': reading({
     input: { ...bucket, key },
     async run(input, { request }) {
       const bytes = await withBucket({ ...input, ...request }, one =>
@@ -141,7 +172,7 @@ export const operations = {
       return { base64: Buffer.from(bytes).toString('base64') }
     },
   }),
-  'object.put': operation({
+  'object.put': replacement({
     input: {
       ...bucket,
       key,
@@ -151,14 +182,15 @@ export const operations = {
         v.check(one => !/[^A-Za-z0-9+/=]/.test(one), 'must be base64'),
       ),
     },
+    ...storedObject,
+    question: ({ key }) => `${key} exists. Replace it?`,
     async run({ base64, ...input }, { request }) {
-      const { objects } = await listObjects({ ...input, ...request, prefix: input.key, limit: 1 })
-      if (objects[0]?.key === input.key) await requireYes(request, `${input.key} exists. Replace it?`)
       await putObject({ ...input, ...request, bytes: Buffer.from(base64, 'base64') })
     },
   }),
-  'object.delete': operation({
+  'object.delete': replacement({
     input: { ...bucket, key },
+    ...storedObject,
     run: (input, { request }) => deleteObject({ ...input, ...request }),
   }),
 }

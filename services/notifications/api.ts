@@ -12,6 +12,7 @@ export const isReceiverUrl = (text: string): boolean =>
 
 const url = v.pipe(v.string(), v.check(isReceiverUrl, 'must be an http or https URL'))
 const origin = about(v.string(), 'The scheme, host and port. No route returns the rest of the URL.')
+const setAt = about(v.optional(v.number()), 'The time at which the URL was set, in ms since the epoch.')
 
 const change = v.object({
   webhook: about(
@@ -22,8 +23,8 @@ const change = v.object({
 })
 
 const notifications = v.object({
-  webhook: v.nullable(v.object({ origin, format: v.string() })),
-  heartbeat: v.nullable(v.object({ origin })),
+  webhook: v.nullable(v.object({ origin, format: v.string(), setAt })),
+  heartbeat: v.nullable(v.object({ origin, setAt })),
   open: about(
     v.array(v.object({ kind: v.string(), edge: v.optional(v.string()), what: v.string() })),
     'Problems reported to the webhook and not yet reported as resolved.',

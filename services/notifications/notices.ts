@@ -83,8 +83,9 @@ export class Notices {
     return found?.target ? { ...found.target, version: found.version } : undefined
   }
 
-  get heartbeat(): { readonly url: string } | undefined {
-    return (this.#table.get(label, 'heartbeat') as Of<'heartbeat'> | undefined)?.target ?? undefined
+  get heartbeat(): { readonly url: string; readonly version: number } | undefined {
+    const found = this.#table.get(label, 'heartbeat') as Of<'heartbeat'> | undefined
+    return found?.target ? { ...found.target, version: found.version } : undefined
   }
 
   /** Counter that every change raises, so an edge that missed one has a lower value than the others. */

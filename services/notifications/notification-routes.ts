@@ -59,8 +59,10 @@ async function describe({ notices, notifier, others }: NotificationRouteOptions)
   const isConfirmed = (peer: string): boolean =>
     reports.some(one => one.peer === peer && one.knowledge >= knowledge)
   return {
-    webhook: webhook ? { origin: new URL(webhook.url).origin, format: webhook.format } : null,
-    heartbeat: heartbeat ? { origin: new URL(heartbeat.url).origin } : null,
+    webhook: webhook
+      ? { origin: new URL(webhook.url).origin, format: webhook.format, setAt: webhook.version }
+      : null,
+    heartbeat: heartbeat ? { origin: new URL(heartbeat.url).origin, setAt: heartbeat.version } : null,
     open: [...notices.told().values(), ...notices.toldTargets().values()].flatMap(
       ({ isOpen, kind, edge, what }) => (isOpen ? { kind, edge, what } : []),
     ),

@@ -52,7 +52,14 @@ describe('the devices of a member', { skip: toolsMissing('chromium') }, () => {
   }
 
   before(async () => {
-    network = await startTeamNetwork(1, stack, [['certificates.authority=local', `http.tlsPort=${tlsPort}`]])
+    network = await startTeamNetwork(1, stack, [
+      [
+        'certificates.authority=local',
+        `http.tlsPort=${tlsPort}`,
+        'origin.privateNetworks=127.0.0.1/32',
+        'origin.ports=1-65535',
+      ],
+    ])
     const rules = `MAP *cdn.test ${network.edges[0]!.address}, MAP * ~NOTFOUND`
     const args = ['--no-sandbox', '--no-proxy-server', `--host-resolver-rules=${rules}`]
     browser = stack.use(await chromium.launch({ executablePath: '/usr/bin/chromium', args }))

@@ -14,6 +14,7 @@ import { after, afterEach, before, describe, test } from 'node:test'
 import { chromium, type Page } from 'playwright-core'
 import { objectBytesMax } from '../../dashboard/overviews/action-events.ts'
 import type { SiteOverview } from '../../dashboard/overviews/network-overview.ts'
+import type { ResultOf } from '../../dashboard/server/operations/all-operations.ts'
 import { lastEventOf, type SignedIn, startAction } from '../dashboard-actions.ts'
 import {
   confirm,
@@ -817,6 +818,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       await owner.getByLabel('Name of the site').fill(name)
       await owner.locator('input[type=file]').setInputFiles(join(folder, 'site'))
       await owner.getByRole('button', { name: 'Show changes' }).click()
+      if (name === 'shop') await owner.getByLabel('shop exists already').check()
       await owner.getByRole('button', { name: 'Publish as preview' }).click()
       await owner.locator('a[href*="inxt-preview="]').waitFor()
       await visit(owner, 'members')
@@ -888,7 +890,10 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   }
 
   async function setRoleOfBen(role: string, site: string): Promise<void> {
-    const request = { name: 'member.setRole', input: { member: 'Ben', role, sites: [site] } } as const
+    const list = await (await act(owner, 'operation', { name: 'member.list', input: {} })).text
+    const { members } = JSON.parse(list.trim().split('\n').at(-1)!).result as ResultOf<'member.list'>
+    const shown = members.find(({ name }) => name === 'Ben')
+    const request = { name: 'member.setRole', input: { member: 'Ben', role, sites: [site], shown } } as const
     assert.equal(await refusalOf(owner, request), undefined)
   }
 

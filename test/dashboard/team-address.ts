@@ -277,7 +277,7 @@ for (const count of [1, 3])
       const server = network.edges.find(hasDashboard)!.address
       for (const [name, input] of Object.entries({
         'deny.list': { server },
-        'service.remove': { name: 'a', under: 'shop', type: 'http' },
+        'service.remove': { name: 'a', under: 'shop', type: 'http', shown: { addresses: [], port: 80 } },
       }))
         assert.match(await ask(page, '/do/operation', { name, input }), /access\/denied/, name)
       for (const path of ['/local-wallet', '/account'])

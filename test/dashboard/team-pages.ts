@@ -3,7 +3,11 @@
 // biome-ignore-all lint/performance/useDomNodeTextContent: folded text must not count as shown
 
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join as joinPath } from 'node:path'
 import { describe, test } from 'node:test'
 import type { Page } from 'playwright-core'
 import type { RecordList } from '../../client/domains/read-records.ts'
@@ -76,7 +80,7 @@ export function describeTeamPages(
       await chooseRole('carl', 'viewer')
       await onServer('network role carl publisher --domain new.test')
       await click('Save')
-      assert.match(await refusal(), /rights of carl have changed/)
+      assert.match(await refusal(), /role of this member has changed/)
       await click('Close')
       await rowOf('carl').getByText('new.test').waitFor()
       await click('Invite')
@@ -195,11 +199,78 @@ export function describeTeamPages(
       await onServer(`partner quota ${id} --disk 300MiB`)
       await dialog().getByLabel('Traffic').fill('7')
       await click('Save')
-      assert.match(await refusal(), /quota has changed since it was shown/)
+      assert.match(await refusal(), /partnership has changed since the page showed it/)
       await click('Close')
       await eve.getByText('of 300 MiB').waitFor()
       await confirm(eve, 'Quota', { 'Traffic in a month, in GiB': '7' }, 'Save')
       await eve.getByText(/of 300 MiB\. .* of 7(\.0+)? GiB/).waitFor()
+    })
+
+    test('a rollback keeps the version that its dialog has shown, while the page behind it waits', async () => {
+      const publish = async (text: string): Promise<void> => {
+        await mkdir(joinPath(network().folder, 'news'), { recursive: true })
+        await writeFile(joinPath(network().folder, 'news', 'index.html'), text)
+        await network().json('ada', `publish news news --message ${text}`)
+      }
+      for (const text of ['first', 'second']) await publish(text)
+      await eve.clock.install()
+      await visit(eve, 'sites/news/versions')
+      await click('Roll back')
+      await dialog().getByText('1 change').waitFor()
+      await publish('hotfix')
+      await eve.clock.runFor(35_000)
+      await click('Roll back')
+      assert.match(await refusal(), /The live version of news has changed since the page showed it/)
+      assert.equal(await rowOf('hotfix').count(), 0)
+      await click('Close')
+      await rowOf('hotfix').getByText('Live').waitFor()
+    })
+
+    test('a new site asks before it takes a name, also if it only adds files', async () => {
+      for (let i = 0; i < 250; i++) await writeFile(joinPath(network().folder, 'news', `a${i}.txt`), `${i}`)
+      await visit(eve, 'sites/_new')
+      await eve.getByLabel('Name of the site').fill('news')
+      await eve.locator('input[type=file]').setInputFiles(joinPath(network().folder, 'news'))
+      await click('Show changes')
+      await eve.getByLabel('news exists already').waitFor()
+      assert.ok(await eve.getByRole('button', { name: 'Publish', exact: true }).isDisabled())
+      assert.match((await eve.textContent('main'))!, /and 50 more/)
+    })
+
+    test('the list of keys refreshes, and a newer key of the same name is not revoked', async () => {
+      await visit(eve, 'keys')
+      await eve
+        .getByRole('region', { name: 'List of keys' })
+        .getByText(/no keys|Made by/)
+        .waitFor()
+      const create = () => network().json('ada', 'key new reused --site news --scope publish')
+      await create()
+      await rowOf('reused').getByRole('button', { name: 'Revoke' }).click()
+      await network().json('ada', 'key revoke reused')
+      await create()
+      await dialog().getByRole('button', { name: 'Revoke' }).click()
+      assert.match(await refusal(), /The key reused has changed since the page showed it/)
+      await click('Close')
+      await rowOf('reused').getByRole('button', { name: 'Revoke' }).click()
+      await dialog().getByRole('button', { name: 'Revoke' }).click()
+      await eve.getByText('reused is revoked.').waitFor()
+    })
+
+    test("a colleague's heartbeat at the same host is not replaced", async () => {
+      await using server = createServer((_, response) => response.end()).listen(0, '127.0.0.1')
+      await once(server, 'listening')
+      const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+      await onServer(`network notify set --heartbeat ${origin}/first`)
+      await visit(eve, 'monitoring')
+      await eve.getByTitle('Set the heartbeat').click()
+      await dialog().getByLabel('URL').fill(`${origin}/mine`)
+      await onServer(`network notify set --heartbeat ${origin}/newer`)
+      await click('Save')
+      assert.match(await refusal(), /heartbeat has changed since the page showed it/)
+      await click('Close')
+      await eve.getByTitle('Remove the heartbeat').click()
+      await dialog().getByRole('button', { name: 'Remove' }).click()
+      await eve.getByText('The heartbeat is removed.').waitFor()
     })
 
     test('a change before the last 20 can be shown and undone', async () => {

@@ -6,6 +6,7 @@ import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { after, before, describe, test } from 'node:test'
+import * as v from 'valibot'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { lockOwner } from '../../base/io/folder-lock.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
@@ -30,7 +31,12 @@ import { networkOverview } from '../../dashboard/overviews/network-overview.ts'
 import { zoneUploads } from '../../dashboard/overviews/zone-uploads.ts'
 import { servingOf } from '../../dashboard/page/sites/serving-state.ts'
 import type { ActionContext } from '../../dashboard/server/action-context.ts'
-import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
+import {
+  type OperationName,
+  operations,
+  type ResultOf,
+} from '../../dashboard/server/operations/all-operations.ts'
+import type { Operation } from '../../dashboard/server/operations/operation.ts'
 import { runOperation } from '../../dashboard/server/run-operation.ts'
 import { ReceivedFolders } from '../../dashboard/server/uploaded-folders.ts'
 import { actions } from '../../dashboard/server/wallet-actions.ts'
@@ -47,6 +53,7 @@ import { monitoringApi } from '../../services/monitoring/api.ts'
 import { until } from '../harness/processes.ts'
 import { describeLimitedDashboard } from './limited-dashboard.ts'
 import { describeProtectedHosts } from './protected-hosts.ts'
+import { describeStaleChanges, type TestInput } from './stale-changes.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 import { describeTeamRecords } from './team-records.ts'
 import { describeTeamKeys } from './team-zone-keys.ts'
@@ -63,21 +70,36 @@ describe('operations of the dashboard', () => {
   let admit: (name: string, invitation?: string) => Promise<Wallet>
   const asAda = () => ({ network, openWallet: async () => ada })
 
-  /** Ada uses the page unless another wallet is given, and answers each question with no. */
-  function perform<Name extends OperationName>(
+  /**
+   * Ada uses the page unless another wallet is given, and answers each question with no. Without `shown`, her page is
+   * up to date, and a dialog that adds something shows nothing.
+   */
+  async function perform<Name extends OperationName>(
     name: Name,
-    input: InputOf<Name>,
+    given: TestInput<Name>,
     wallet = ada,
   ): Promise<ResultOf<Name>> {
     const { data } = team.edges[0]!
     const context = {
       network,
       options: { data },
-      visitor: { address: wallet.address, openWallet: async () => wallet },
+      visitor: {
+        address: wallet.address,
+        openWallet: async () => wallet,
+        isLocal: name === 'service.remove',
+      },
       page: {
         emit: ({ warning }: { warning: string }) => warnings.push(warning),
         askWallet: async (_: string, [question]: [Question]) => void questions.push(question),
       },
+    }
+    const row = operations[name as OperationName]
+    let input: object = given
+    if (row.kind === 'replacement' && !('shown' in input)) {
+      const request = { network, openWallet: async () => wallet }
+      const parsed = v.parse(v.omit((row as Operation).input, ['shown']), given)
+      const shown = 'question' in row ? null : await row.current(parsed as never, request as never)
+      input = { ...input, shown: shown ?? null }
     }
     return runOperation(context as unknown as ActionContext, { name, input }) as Promise<ResultOf<Name>>
   }
@@ -174,7 +196,7 @@ describe('operations of the dashboard', () => {
     assert.match(outcome!.error!.message, /exists already/)
     const { difference, digest } = await perform('domain.import', { domain, file, dryRun: true })
     assert.deepEqual(difference, ['- note 60 TXT "first"', '+ note 60 TXT "second"'])
-    await assert.rejects(perform('domain.import', { domain, file }), declined)
+    await assert.rejects(perform('domain.import', { domain, file } as never), declined)
     const other = upload(file.name, '@ 60 MX 10 mx.example.net.\n')
     await assert.rejects(perform('domain.import', { domain, file: other, shown: digest }), declined)
     assert.ok((await recordsOf(domain)).includes('note TXT "first"'))
@@ -194,7 +216,10 @@ describe('operations of the dashboard', () => {
       await assert.rejects(perform('domain.import', { ...other, file: mailZone, dryRun: true }, dora), denied)
       await assert.rejects(perform('domain.registrar', other, dora), denied)
       await assert.rejects(perform('domain.queries', { ...other, days: 7 }, dora))
-      await assert.rejects(perform('domain.release', { ...other, dropMx: true }, dora))
+      await assert.rejects(
+        perform('domain.release', { ...other, dropMx: true, shown: { sites: [] } }, dora),
+        declined,
+      )
     }
     assert.equal((await perform('domain.queries', { domain, days: 7 }, dora)).days.length, 7)
     for (const domain of [other.domain, reverseZone])
@@ -213,8 +238,8 @@ describe('operations of the dashboard', () => {
 
     const state = () => Promise.all([mail, { domain }].map(one => perform('dns.history', one)))
     const before = await state()
-    await assert.rejects(perform('domain.releaseAll', { count: 1, dropMx: true }, ben), declined)
-    await perform('domain.releaseAll', { count: 2, dropMx: true }, ben)
+    await assert.rejects(perform('domain.releaseAll', { shown: [mail], dropMx: true }, ben), declined)
+    await perform('domain.releaseAll', { shown: [mail, { domain }], dropMx: true }, ben)
     assert.deepEqual(await listed(), [])
     assert.deepEqual(await perform('domain.restore', {}, ben), { restored: 3 })
     assert.deepEqual([await state(), await released()], [before, []])
@@ -273,13 +298,13 @@ describe('operations of the dashboard', () => {
   test('an edited value does not replace a newer one unseen', async () => {
     const stored = { site: 'shop', key: 'count' }
     await perform('value.put', { ...stored, value: '10' })
-    const { digest: shown } = await perform('value.get', stored)
+    const shown = await perform('value.get', stored)
     await perform('value.put', { ...stored, value: '50', shown })
     await assert.rejects(perform('value.put', { ...stored, value: '11', shown }), declined)
     assert.equal((await perform('value.get', stored)).text, '50')
     const { digest } = await perform('value.get', stored)
     const values = ['51', '52', '53', '54']
-    const saves = values.map(value => perform('value.put', { ...stored, value, shown: digest }))
+    const saves = values.map(value => perform('value.put', { ...stored, value, shown: { digest } }))
     const outcomes = await Promise.allSettled(saves)
     const isSaved = (_: unknown, at: number) => outcomes[at]!.status === 'fulfilled'
     assert.deepEqual(values.filter(isSaved), [(await perform('value.get', stored)).text])
@@ -293,11 +318,14 @@ describe('operations of the dashboard', () => {
     await assert.rejects(perform('value.put', { ...stored, value: 'second' }), declined)
     assert.match(JSON.stringify(questions.pop()), /NOTE has a value/)
     assert.equal((await perform('value.get', stored)).text, 'first')
-    const secret = { ...stored, value: 'text', isNew: true }
+    const secret = { ...stored, value: 'text' }
     for (const isPreview of [true, false]) await perform('secret.set', { ...secret, isPreview })
     await assert.rejects(perform('secret.set', secret), declined)
     assert.match(JSON.stringify(questions.pop()), /NOTE exists/)
-    await perform('secret.set', { ...secret, isNew: false })
+    const shown = (await perform('secret.list', { site: 'shop' })).find(
+      one => one.key === 'NOTE' && !one.isPreview,
+    )!
+    await perform('secret.set', { ...secret, shown })
   })
 
   test('the secrets of a password rule are deleted only with the rule', async () => {
@@ -315,7 +343,7 @@ describe('operations of the dashboard', () => {
 
   test('neither a folder nor a rollback replaces a version that was published after its review', async () => {
     await using folders = new ReceivedFolders()
-    const publish = async (text: string, comparedWith?: string) => {
+    const publish = async (text: string, comparedWith: string | null) => {
       const key = { account: ada.address, id: await folders.begin(ada.address) }
       await folders.add(key, 'index.html', Readable.from([Buffer.from(text)]))
       const visitor = { address: ada.address, openWallet: async () => ada }
@@ -323,16 +351,17 @@ describe('operations of the dashboard', () => {
       const fields = { name: 'news', folder: key.id, comparedWith, shownCost: { rentWei: '0', gasWei: '0' } }
       return (await actions['publish']!(context as unknown as ActionContext, fields)) as { root: string }
     }
-    const { root: version } = await publish('first', '0x')
+    const { root: version } = await publish('first', null)
     const first = contenthashOf(parseCid(version))
-    const { root: ifLive } = await publish('second', first)
+    const { root: second } = await publish('second', first)
     await assert.rejects(publish('third', first), /news has changed since this folder was compared/)
-    const { root: newest } = await publish('fourth')
-    for (const name of ['version.rollback', 'version.promote'] as const) {
-      await assert.rejects(perform(name, { site: 'news', version, ifLive }), /ada has changed news since/)
-      questions.pop()
-    }
-    assert.equal((await perform('version.rollback', { site: 'news', version, ifLive: newest })).root, version)
+    const { root: newest } = await publish('fourth', contenthashOf(parseCid(second)))
+    const stale = { site: 'news', version, shown: { cid: second } }
+    for (const name of ['version.rollback', 'version.promote'] as const)
+      await assert.rejects(perform(name, stale), /The live version of news has changed/)
+    assert.equal((await perform('version.rollback', { ...stale, shown: { cid: newest } })).root, version)
+    await perform('site.unpublish', { site: 'news', shown: { cid: version } })
+    await assert.rejects(publish('a new site', null), /news has changed since this folder was compared/)
   })
 
   test('an upload asks before it creates a bucket that the live version does not bind', async () => {
@@ -512,11 +541,14 @@ describe('operations of the dashboard', () => {
     const files = new Map([[applicationFile, JSON.stringify(application)]])
     await publishRuleFiles(files, { ...asAda(), name: 'api' })
     await assert.rejects(perform('app.scale', { site: 'api', count: 0 }), { code: 'input/invalid' })
-    await assert.rejects(perform('app.scale', { site: 'api', count: 2, ifCount: 1 }), {
+    await assert.rejects(perform('app.scale', { site: 'api', count: 2, shown: { count: 1 } }), {
       code: 'app/failed',
       message: /^0 of 2 machines run api/,
     })
-    await assert.rejects(perform('app.scale', { site: 'api', count: 3, ifCount: 1 }), /scaled api to 2/)
+    await assert.rejects(
+      perform('app.scale', { site: 'api', count: 3, shown: { count: 1 } }),
+      /machines of api has changed/,
+    )
     assert.equal((await callEdge(edge!, hostingApi.application, { params: { name: 'api' } })).count, 2)
   })
 
@@ -562,6 +594,7 @@ describe('operations of the dashboard', () => {
   describeTeamRecords(() => team)
   describeProtectedHosts(() => team)
   describeLimitedDashboard(() => ({ team, administrator: ada, admit }))
+  describeStaleChanges(() => ({ team, network, admit, administrator: ada }), perform)
 })
 
 test('the result of a removal says that the copies of a silent edge are lost', async () => {

@@ -414,7 +414,10 @@ describe('the library', () => {
     const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     await inxt.changeNotifications({ network, webhook: `${origin}/hook` })
     assert.ok(messages > 0)
-    assert.equal((await inxt.readNotifications({ network })).webhook!.origin, origin)
+    const { webhook } = await inxt.readNotifications({ network })
+    assert.equal(webhook!.origin, origin)
+    const other = await inxt.changeNotifications({ network, webhook: `${origin}/other` })
+    assert.ok(other.webhook!.setAt! > webhook!.setAt!)
     await team.json('ada', `network notify remove --network ${team.suffix}`)
     assert.ok(!(await inxt.readNotifications({ network })).webhook)
   })

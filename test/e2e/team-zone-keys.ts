@@ -19,10 +19,10 @@ import type { Network } from '../../client/network/network-profile.ts'
 import { findMember, listMembers } from '../../client/team/members.ts'
 import { previewRemoval, type TeamRemoval } from '../../client/team/removal-requests.ts'
 import { planRemoval } from '../../client/team/remove-member.ts'
-import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { startInxt } from '../harness/launcher.ts'
 import { until } from '../harness/processes.ts'
+import type { Perform } from './stale-changes.ts'
 import type { TeamNetwork } from './team-network.ts'
 import { dig } from './tools.ts'
 
@@ -32,8 +32,6 @@ interface Suite {
   readonly administrator: Wallet
   readonly member: Wallet
 }
-
-type Perform = <Name extends OperationName>(name: Name, input: InputOf<Name>) => Promise<ResultOf<Name>>
 
 const [domain, lost, stale] = ['kept.test', 'lost.test', 'stale.test']
 const foreignDs = `1 13 2 ${'ab'.repeat(32)}`

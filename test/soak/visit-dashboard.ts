@@ -24,5 +24,5 @@ const files = {
   'functions/file.js': `import file from '${imported}'\nexport default { fetch: () => Response.json(file) }`,
 }
 for (const [path, text] of Object.entries(files)) await call('PUT', `/folder?folder=${id}&path=${path}`, text)
-const fields = { name, folder: id, shownCost: { rentWei: '0', gasWei: '0' } }
+const fields = { name, folder: id, comparedWith: null, shownCost: { rentWei: '0', gasWei: '0' } }
 console.log(JSON.stringify(await lastEventOf(dashboard, { token, key }, 'publish', fields)))

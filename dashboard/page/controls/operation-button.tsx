@@ -1,9 +1,10 @@
 // The one way in which the page changes something: a button opens a dialog that says what will happen, and then runs
 // an operation. The dialog shows its steps, questions and warnings, and the command that does the same.
 
-import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
+import { type ComponentChildren, createContext } from 'preact'
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import type { InputOf, NameOfKind, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
+import { untilReloaded, useStillPage } from '../use-refresh.tsx'
 import { ActionSteps, type Perform, useAction } from '../wallet/action.tsx'
 import { YesButton } from '../wallet/question.tsx'
 import { type CommandRequest, lineOf } from './command-line.ts'
@@ -43,10 +44,34 @@ interface Review {
   readonly digest?: string
 }
 
-interface OperationButtonProps<Name extends OperationName> extends ButtonProps<ResultOf<Name>> {
+type Replacement = NameOfKind<'replacement'>
+type FormInput<Name extends OperationName> = Name extends Replacement
+  ? Omit<InputOf<Name>, 'shown'>
+  : InputOf<Name>
+
+type OperationButtonProps<Name extends OperationName> = CommonProps<Name> &
+  ([Name] extends [Replacement]
+    ? {
+        /**
+         * The item that is replaced or deleted, as the page shows it. The dialog waits while it is undefined, and then
+         * keeps it. With `inside`, a part of the dialog reads it and calls `useShown`.
+         */
+        readonly shown: InputOf<Name>['shown'] | 'inside' | undefined
+      }
+    : { readonly shown?: never })
+
+const ShownContext = createContext((_: unknown): void => {})
+
+/** Tells the dialog what it shows of the item that it replaces. */
+export function useShown(item: object | undefined): void {
+  const show = useContext(ShownContext)
+  useEffect(() => show(item), [item === undefined])
+}
+
+interface CommonProps<Name extends OperationName> extends ButtonProps<ResultOf<Name>> {
   readonly operation: Name
   /** Several inputs run in order, until one fails. `shown` is the digest of the review. */
-  readonly input: (values: FormValues, shown: string) => InputOf<Name> | InputOf<Name>[]
+  readonly input: (values: FormValues, shown: string) => FormInput<Name> | FormInput<Name>[]
   /** Returns the diff to show before anything is saved. */
   readonly review?: (values: FormValues, perform: Perform) => Review | Promise<Review | undefined>
   /** A part of the input that is no field of the form. The review ends when it changes. */
@@ -55,24 +80,36 @@ interface OperationButtonProps<Name extends OperationName> extends ButtonProps<R
   readonly onFailure?: () => void
 }
 
+type DialogProps<Name extends OperationName> = CommonProps<Name> & { readonly shown?: unknown }
+
 export function OperationButton<Name extends OperationName>(props: OperationButtonProps<Name>) {
   const [isOpen, setOpen] = useState(false)
   const { label, title, class: kind, needs } = props
   if (!useMay(needs)) return null
   return (
     <>
-      <button type="button" class={kind} title={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+      <button
+        type="button"
+        class={kind}
+        title={title}
+        aria-haspopup="dialog"
+        onClick={() => untilReloaded().then(() => setOpen(true))}
+      >
         {label}
       </button>
-      {isOpen && <OperationDialog {...props} onClose={() => setOpen(false)} />}
+      {isOpen && <OperationDialog<Name> {...(props as DialogProps<Name>)} onClose={() => setOpen(false)} />}
     </>
   )
 }
 
 function OperationDialog<Name extends OperationName>(
-  props: OperationButtonProps<Name> & { readonly onClose: () => void },
+  props: DialogProps<Name> & { readonly onClose: () => void },
 ) {
   const { title, label, confirm = label, isDangerous, typed, command, review, done, onClose } = props
+  useStillPage()
+  const [inside, setInside] = useState<unknown>()
+  const seen = useRef<unknown>(undefined)
+  if (seen.current === undefined) seen.current = props.shown === 'inside' ? inside : props.shown
   const action = useAction()
   const { question } = action
   const onChange = useOnChange()
@@ -100,7 +137,7 @@ function OperationDialog<Name extends OperationName>(
     const input = props.input(given, reviewed?.digest ?? '')
     let result: ResultOf<Name> | undefined
     for (const one of Array.isArray(input) ? input : [input]) {
-      result = await action.perform(props.operation, one)
+      result = await action.perform(props.operation, { shown: seen.current, ...one } as InputOf<Name>)
       if (result === undefined) break
     }
     if (result === undefined) {
@@ -120,13 +157,14 @@ function OperationDialog<Name extends OperationName>(
   }
   useEffect(() => setReviewed(undefined), [props.subject])
   // A link in the dialog, or a newer list behind it, also ends the dialog.
-  useEffect(() => {
+  useLayoutEffect(() => {
     return () => {
       if (hasStarted.current) onChange()
     }
   }, [])
   const isBlocked =
     props.isWaiting ||
+    ('shown' in props && seen.current === undefined) ||
     action.isRunning ||
     difference?.length === 0 ||
     (typed !== undefined && values?.['typed'] !== typed)
@@ -141,7 +179,7 @@ function OperationDialog<Name extends OperationName>(
             </div>
           ) : (
             <fieldset class="stack" disabled={action.isRunning}>
-              {props.children}
+              <ShownContext value={setInside}>{props.children}</ShownContext>
               {typed !== undefined && <Field name="typed" label={`Type ${typed} to confirm`} />}
             </fieldset>
           )}

@@ -21,7 +21,7 @@ const keyTasks = [
   ['with', "Move out: publish another provider's keys too"],
 ] as const
 
-function choicesOf({ task, server = '' }: FormValues): InputOf<'dns.sign'> {
+function choicesOf({ task, server = '' }: FormValues): Omit<InputOf<'dns.sign'>, 'shown'> {
   if (task === 'zsk' || task === 'ksk') return { roll: task }
   return task === 'with'
     ? { server: server.trim() }
@@ -31,9 +31,12 @@ function choicesOf({ task, server = '' }: FormValues): InputOf<'dns.sign'> {
 export function DnssecButtons({
   domain,
   isSigned,
+  shown,
 }: {
   readonly domain?: string
   readonly isSigned: boolean
+  /** The DS records of the domain, or the names of all domains. */
+  readonly shown: readonly string[]
 }) {
   const subject = domain ?? 'all signed domains'
   const args = domain === undefined ? [] : [domain]
@@ -51,6 +54,7 @@ export function DnssecButtons({
         title={`DNSSEC of ${subject}`}
         confirm="Apply"
         operation="dns.sign"
+        shown={shown}
         input={values => ({ domain, ...choicesOf(values) })}
         command={values => {
           const { newKey, server, ...options } = choicesOf(values)
@@ -79,6 +83,7 @@ export function DnssecButtons({
           isDangerous
           typed={domain ?? 'all'}
           operation="dns.unsign"
+          shown={shown}
           input={() => ({ domain })}
           command={() => ({ command: 'domain dns unsign', arguments: args, options: { all } })}
           done={outcomesOf}
@@ -97,7 +102,7 @@ export function AllDnssec({ domains }: { readonly domains: readonly ListedDomain
   if (!useIsAdministrator() || domains.length < 2) return null
   return (
     <Card class="wide" title="DNSSEC of all signed domains">
-      <DnssecButtons isSigned />
+      <DnssecButtons isSigned shown={domains.map(one => one.domain)} />
     </Card>
   )
 }

@@ -33,7 +33,7 @@ export function DomainList({
   released,
   mayAdd,
 }: ListProps & ReleasedProps & { readonly mayAdd: boolean }) {
-  const changeable = domains.filter(({ mayChange }) => mayChange).length
+  const changeable = domains.filter(({ mayChange }) => mayChange)
   return (
     <>
       <Heading title="Domains">
@@ -42,7 +42,7 @@ export function DomainList({
             <a class="button" href={importLink}>
               <Icon name="publish" /> Import files
             </a>
-            {changeable > 1 && <ReleaseAllButton count={changeable} />}
+            {changeable.length > 1 && <ReleaseAllButton domains={changeable} />}
             <AddButton />
           </>
         )}

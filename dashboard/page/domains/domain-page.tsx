@@ -46,7 +46,7 @@ export function DomainPage({
   return (
     <SiteRights value={mayChange ? ['dns'] : []}>
       <Heading title={name} above={above} note={note}>
-        <ReleaseButton domain={name} />
+        <ReleaseButton listed={listed} />
       </Heading>
       <div class="grid">
         <Registrar {...listed} />

@@ -11,7 +11,7 @@ import { ImportPage } from './import-page.tsx'
 
 export function Domains({ route }: { readonly route: readonly string[] }) {
   const { visitor, rightsRound } = useVisitor()
-  const { result, error, reload } = useOperation('domain.list', {}, { isKept: false, repeatMs: 15_000 })
+  const { result, error, reload } = useOperation('domain.list', {}, { isKept: false })
   useEffect(() => void (result && reload()), [rightsRound])
   if (result === undefined) return error ? <Problem text={error} retry={reload} /> : <Loading />
 

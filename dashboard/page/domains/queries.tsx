@@ -20,7 +20,7 @@ const periods = [
 
 export function Queries({ domain }: { readonly domain: string }) {
   const [days, setDays] = useState<number>(7)
-  const reading = useOperation('domain.queries', { domain, days }, { signs: true })
+  const reading = useOperation('domain.queries', { domain, days }, { signs: true, repeatMs: 60_000 })
   const tools = (
     <>
       <Choice label="Period" choices={periods} value={days} choose={setDays} />

@@ -182,6 +182,7 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                   title={`Delete ${name} ${type}`}
                   isDangerous
                   operation="dns.remove"
+                  shown={record}
                   input={values => ({ domain, name, type, data, dropMx: dropsMx(values) })}
                   command={values => ({
                     command: 'domain dns remove',

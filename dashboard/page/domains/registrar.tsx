@@ -30,7 +30,11 @@ export function Registrar(listed: ListedDomain) {
             <div class="stack">
               {signer ? <Signed {...listed} signer={signer} /> : <Unsigned {...listed} />}
               {isAdministrator && signer?.facts.by !== 'file' && (
-                <DnssecButtons domain={listed.domain} isSigned={Boolean(signer)} />
+                <DnssecButtons
+                  domain={listed.domain}
+                  isSigned={Boolean(signer)}
+                  shown={signer?.facts.ds ?? []}
+                />
               )}
             </div>
           )}

@@ -2,8 +2,10 @@
 
 import { Check } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
+import type { ListedDomain } from './domain-state.tsx'
 
-export function ReleaseButton({ domain }: { readonly domain: string }) {
+export function ReleaseButton({ listed }: { readonly listed: ListedDomain }) {
+  const { domain } = listed
   return (
     <OperationButton
       needs="dns"
@@ -12,6 +14,7 @@ export function ReleaseButton({ domain }: { readonly domain: string }) {
       isDangerous
       typed={domain}
       operation="domain.release"
+      shown={listed}
       input={({ dropMx }) => ({ domain, dropMx: dropMx !== undefined })}
       command={({ dropMx }) => ({
         command: 'domain release',
@@ -29,15 +32,16 @@ export function ReleaseButton({ domain }: { readonly domain: string }) {
   )
 }
 
-export function ReleaseAllButton({ count }: { readonly count: number }) {
+export function ReleaseAllButton({ domains }: { readonly domains: readonly ListedDomain[] }) {
   return (
     <OperationButton
       label="Release all"
-      title={`Release all ${count} domains`}
+      title={`Release all ${domains.length} domains`}
       isDangerous
       typed="all domains"
       operation="domain.releaseAll"
-      input={({ dropMx }) => ({ count, dropMx: dropMx !== undefined })}
+      shown={domains}
+      input={({ dropMx }) => ({ dropMx: dropMx !== undefined })}
       command={({ dropMx }) => ({
         command: 'domain release',
         arguments: [],

@@ -129,6 +129,7 @@ function KeyRow({ listed, rights }: { readonly listed: ListedKey; readonly right
             title={`Revoke ${name}`}
             isDangerous
             operation="key.revoke"
+            shown={listed}
             input={() => ({ name })}
             command={() => ({ command: 'key revoke', arguments: [name] })}
             done={revoked => outcomeOf(`${name} is revoked.`, revoked, leftTexts(revoked))}

@@ -114,7 +114,7 @@ function Machine({ report }: { readonly report: EdgeFigures }) {
 
 /** `known` are the checks from the reports of the edges, which are newer than the checks of the machine. */
 function Doctor({ address, known }: { readonly address: string; readonly known: readonly CheckResult[] }) {
-  const doctor = useOperation('edge.check', { server: address })
+  const doctor = useOperation('edge.check', { server: address }, { repeatMs: Infinity })
   const again = (
     <button type="button" onClick={doctor.reload}>
       Check again

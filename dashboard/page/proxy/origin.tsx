@@ -279,6 +279,7 @@ export function ConnectServer({ site }: Partial<Pick<SiteProps, 'site'>>) {
       confirm="Connect"
       isDangerous={isReplaced}
       operation="origin.connect"
+      shown={site ?? null}
       input={({ name = site?.name ?? '', url = '', host, ...values }) => ({
         site: name.trim().toLowerCase(),
         origin: url.trim(),

@@ -36,7 +36,10 @@ export function edgeRules({ countries, preferred, priceMax }: SiteSettings): str
 
 /** Returns the settings of the live version, if the form can express all of its `_edges`. */
 export function useLiveSettings(site: string | undefined): SiteSettings {
-  const { result = '' } = useOperation('site.edgeRules', site ? { site } : undefined, { isKept: false })
+  const { result = '' } = useOperation('site.edgeRules', site ? { site } : undefined, {
+    isKept: false,
+    repeatMs: Infinity,
+  })
   const after = (start: string): string => new RegExp(`^${start}(.*)`, 'm').exec(result)?.[1] ?? ''
   const read = { countries: after('allow '), preferred: after('prefer '), priceMax: after('price-max gb=') }
   const settings = { ...noSettings, ...read }

@@ -177,13 +177,17 @@ interface Published {
 
 /** Returns what the publisher must confirm, because the form does not suggest it. */
 function surpriseOf({ plan, isNewSite }: PlanProps): string | undefined {
-  const replaced = plan.changes.filter(({ change }) => change !== 'added')
-  if (isNewSite && plan.ownership === 'yours' && replaced.length > 0)
-    return `${plan.name} exists already. Replace its live version.`
-  if (replaced.some(({ path }) => path === '_edges'))
+  if (isNewSite && plan.ownership === 'yours')
+    return `${plan.name} exists already. Replace its live version, and use its secrets and stored data.`
+  if (plan.changes.some(({ path, change }) => path === '_edges' && change !== 'added'))
     return 'The live version has other limits on its edges: see "More settings". Replace those limits.'
   return undefined
 }
+
+const linesShown = 200
+
+const shortened = (lines: readonly string[]): readonly string[] =>
+  lines.length > linesShown ? [...lines.slice(0, linesShown), `and ${lines.length - linesShown} more`] : lines
 
 function Plan(props: PlanProps) {
   const { plan, fields } = props
@@ -193,10 +197,14 @@ function Plan(props: PlanProps) {
   const action = useAction()
   const { question } = action
   const [published, setPublished] = useState<Published>()
+  const [comparedWith, setComparedWith] = useState(plan.comparedWith)
   const run = async (kind: 'publish' | 'preview'): Promise<void> => {
     setPublished(undefined)
     const shownCost = { rentWei: plan.rentWei, gasWei: plan.gasWei }
-    setPublished(await action.run<Published>(kind, { ...fields, shownCost, comparedWith: plan.comparedWith }))
+    const result = await action.run<Published>(kind, { ...fields, shownCost, comparedWith })
+    // A preview registers a free name.
+    if (result) setComparedWith(comparedWith ?? '0x')
+    setPublished(result)
     onChange()
   }
   const url = published?.url ?? published?.urls?.[0]
@@ -237,17 +245,17 @@ function Plan(props: PlanProps) {
       <Figures
         rows={[
           ['Size', sizeText(plan.bytes), countText(plan.files, 'file')],
-          ['Changes', `${plan.changed}`, 'compared with the live version'],
+          ['Changes', `${plan.changes.length}`, 'compared with the live version'],
           ...(isFree ? [] : costs),
         ]}
       />
-      {plan.changed > 0 && (
-        <details open={plan.changed <= 10}>
+      {plan.changes.length > 0 && (
+        <details open={plan.changes.length <= 10}>
           <summary>Files that change</summary>
-          <Difference lines={changeLines(plan.changes)} />
+          <Difference lines={shortened(changeLines(plan.changes))} />
         </details>
       )}
-      <Warnings texts={notes.length > 0 ? [notes.join('\n')] : []} />
+      <Warnings texts={notes.length > 0 ? [shortened(notes).join('\n')] : []} />
       <Warnings texts={plan.ruleNotes} />
       {surprise && (
         <label class="check">
@@ -269,7 +277,11 @@ function Plan(props: PlanProps) {
           >
             Publish
           </button>
-          <button type="button" disabled={action.isRunning} onClick={() => run('preview')}>
+          <button
+            type="button"
+            disabled={action.isRunning || (props.isNewSite && !isConfirmed)}
+            onClick={() => run('preview')}
+          >
             Publish as preview
           </button>
         </p>

@@ -28,11 +28,12 @@ export function Versions(props: SiteProps) {
   if (answer === undefined)
     return problem ? <Problem text={problem} retry={retry} /> : <Loading text="Reading the versions…" />
   const { versions, previews } = answer
-  const live = versions[0]?.cid ?? undefined
+  const shown = versions[0] ?? props.site
+  const live = shown.cid ?? undefined
   const makeLive = (version: Version, isPreview: boolean) =>
     version.cid !== null &&
     version.cid !== live && (
-      <MakeLive name={props.site.name} version={version} live={live} isPreview={isPreview} />
+      <MakeLive name={props.site.name} version={version} live={shown} isPreview={isPreview} />
     )
   return (
     <>
@@ -165,7 +166,7 @@ function Row({ version, before, isLive, children }: RowProps) {
 }
 
 function Changes({ before, after }: { readonly before: string; readonly after: string }) {
-  const changes = useOperation('version.diff', { before, after })
+  const changes = useOperation('version.diff', { before, after }, { repeatMs: Infinity })
   return (
     <Read of={changes} what="changes">
       {all => {
@@ -187,7 +188,7 @@ function Changes({ before, after }: { readonly before: string; readonly after: s
 interface MakeLiveProps {
   readonly name: string
   readonly version: Version
-  readonly live: string | undefined
+  readonly live: Content
   readonly isPreview: boolean
 }
 
@@ -201,7 +202,8 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
       class="small"
       title={`${label} ${isPreview ? '' : 'to '}${versionText(cid)}`}
       operation={isPreview ? 'version.promote' : 'version.rollback'}
-      input={() => ({ site: name, version: cid, ifLive: live })}
+      shown={live}
+      input={() => ({ site: name, version: cid })}
       command={() => ({ command: isPreview ? 'promote' : 'rollback', arguments: [name, cid] })}
       done={`Version ${versionText(cid)} is live.`}
     >
@@ -210,7 +212,7 @@ function MakeLive({ name, version, live, isPreview }: MakeLiveProps) {
         stay as they are. You can return to the version that is live now.
       </p>
       <VersionSource version={version} />
-      {live && <Changes before={live} after={cid} />}
+      {live.cid && <Changes before={live.cid} after={cid} />}
     </OperationButton>
   )
 }

@@ -48,7 +48,7 @@ export function PastRequests({ name, tools }: { readonly name: string; readonly 
   const terms = id ? { id } : { client, status, path, country, edge, slowerThanMs, sinceMs }
   const searched = { site: name, ...terms, fullAddresses: 'full' in values }
   const input = { ...searched, sinceMs: id ? undefined : (sinceMs ?? wholeLogMs), limit: linesMax }
-  const reading = useOperation('site.readRequests', input, { signs: true, isKept: false })
+  const reading = useOperation('site.readRequests', input, { signs: true, isKept: false, repeatMs: Infinity })
   const found = reading.result
   const search = submitting(given => {
     setValues(given)

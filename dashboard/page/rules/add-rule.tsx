@@ -91,6 +91,7 @@ export function AddRule({ name, suggestion }: AddRuleProps) {
       title={`Add a rule to ${name}`}
       confirm="Add the rule"
       operation="rule.add"
+      shown={null}
       input={values => ruleInput(name, values)}
       command={values => ruleCommand(name, values)}
       done={({ edges }) => `The rule is active on ${countText(edges.length, 'edge')}.`}

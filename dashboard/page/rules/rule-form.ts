@@ -31,7 +31,7 @@ function flagsOf(values: Values) {
   })
 }
 
-export function ruleInput(site: string, values: Values): InputOf<'rule.add'> {
+export function ruleInput(site: string, values: Values): Omit<InputOf<'rule.add'>, 'shown'> {
   const { action = '', value, password, html, status, expires, copies, ban, session } = values
   const camelCase = (name: string): string => name.replace(/-(.)/g, (_, first) => first.toUpperCase())
   const options = {

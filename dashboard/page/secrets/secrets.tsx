@@ -55,7 +55,7 @@ function OneCopy() {
 function SecretList({ name }: { readonly name: string }) {
   const list = useOperation('secret.list', { site: name }, { signs: true })
   const nameOf = useAccountName()
-  const set = (label: string, key?: string, isPreview = false) => (
+  const set = (label: string, key?: string, isPreview = false, at?: number) => (
     <OperationButton
       needs="secrets"
       label={label}
@@ -63,11 +63,11 @@ function SecretList({ name }: { readonly name: string }) {
       title={key ? `Replace ${key}` : 'Add a secret'}
       confirm="Save"
       operation="secret.set"
+      shown={at === undefined ? null : { at }}
       input={({ key: typed = '', value = '', preview, oneCopy }) => ({
         site: name,
         key: key ?? typed.trim(),
         value,
-        isNew: key === undefined,
         isPreview: key ? isPreview : preview !== undefined,
         copies: oneCopy ? 1 : undefined,
       })}
@@ -105,7 +105,7 @@ function SecretList({ name }: { readonly name: string }) {
                 {agoText(at)} <small>{by && nameOf(by)}</small>
               </td>
               <td class="actions">
-                {set('Replace', key, isPreview)}
+                {set('Replace', key, isPreview, at)}
                 <OperationButton
                   needs="secrets"
                   label="Delete"
@@ -113,6 +113,7 @@ function SecretList({ name }: { readonly name: string }) {
                   title={`Delete ${key}`}
                   isDangerous
                   operation="secret.delete"
+                  shown={{ at }}
                   input={({ oneCopy }) => ({ site: name, key, isPreview, copies: oneCopy ? 1 : undefined })}
                   command={({ oneCopy }) => ({
                     command: 'secret remove',
@@ -147,6 +148,7 @@ function DeployKey({ name }: { readonly name: string }) {
           title="Revoke the deploy key"
           isDangerous
           operation="deployKey.revoke"
+          shown={key}
           input={() => ({ site: name })}
           command={() => ({ command: 'key deploy revoke', arguments: [name] })}
           done={revoked =>
@@ -168,6 +170,7 @@ function DeployKey({ name }: { readonly name: string }) {
         title="Create a deploy key"
         confirm="Create the key"
         operation="deployKey.create"
+        shown={list.result && (key ?? null)}
         input={({ passphrase, ...boxes }) => ({ site: name, scopes: Object.keys(boxes), passphrase })}
         command={({ passphrase: _, ...boxes }) => ({
           command: 'key deploy new',

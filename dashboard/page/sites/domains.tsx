@@ -1,12 +1,12 @@
 // The domains that show a site, and what is missing for each of them.
 
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { DomainOverview } from '../../overviews/network-overview.ts'
 import { Field } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
-import { domainLink } from '../domains/domain-state.tsx'
+import { domainLink, type ListedDomain } from '../domains/domain-state.tsx'
 import { NameServers } from '../domains/name-servers.tsx'
 import { ReleaseButton } from '../domains/release-button.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
@@ -23,6 +23,7 @@ const ways = [
 
 export function Domains({ site: { name, domains } }: SiteProps) {
   const { result, error, reload } = useOperation('domain.list', {})
+  useEffect(() => void (result && reload()), [domains.join()])
   const all = result?.domains ?? []
   const others = all.filter(({ domain, sites }) => sites.includes(name) && !domains.includes(domain))
   const none = result?.isPartial ? 'None of your domains' : 'No domain'
@@ -34,6 +35,7 @@ export function Domains({ site: { name, domains } }: SiteProps) {
       title={`Add a domain to ${name}`}
       confirm="Add"
       operation="domain.claim"
+      shown={null}
       input={({ domain = '' }) => ({ domain: domain.trim(), site: name })}
       command={({ domain = '' }) => ({ command: 'domain claim', arguments: [domain.trim(), name] })}
       done="The domain is added."
@@ -57,14 +59,20 @@ export function Domains({ site: { name, domains } }: SiteProps) {
         ))}
       </Card>
       {domains.map(domain => (
-        <Domain key={domain} domain={domain} name={name} />
+        <Domain key={domain} domain={domain} name={name} listed={all.find(one => one.domain === domain)} />
       ))}
       <Targets matches={({ kind, site }) => kind === 'record' && site === name} />
     </>
   )
 }
 
-function Domain({ domain, name }: { readonly domain: string; readonly name: string }) {
+interface DomainProps {
+  readonly domain: string
+  readonly name: string
+  readonly listed: ListedDomain | undefined
+}
+
+function Domain({ domain, name, listed }: DomainProps) {
   const { visitor } = useVisitor()
   const [round, reload] = useRound()
   const query = `${new URLSearchParams({ name: domain, owner: visitor!.address })}`
@@ -84,7 +92,7 @@ function Domain({ domain, name }: { readonly domain: string; readonly name: stri
       <button type="button" onClick={reload}>
         Check again
       </button>
-      <ReleaseButton domain={domain} />
+      {listed && <ReleaseButton listed={listed} />}
     </>
   )
   const note = answer && (

@@ -19,7 +19,7 @@ import { isPublished, type SiteProps, useVersions } from './site-state.tsx'
 export function Overview(props: SiteProps) {
   const { name } = props.site
   const isLive = isPublished(props.site)
-  const health = useOperation('site.check', isLive ? { site: name } : undefined)
+  const health = useOperation('site.check', isLive ? { site: name } : undefined, { repeatMs: Infinity })
   return (
     <>
       <Targets matches={({ site }) => site === name} />

@@ -67,7 +67,8 @@ function Renew({ site: { name } }: SiteProps) {
   )
 }
 
-function Transfer({ site: { name } }: SiteProps) {
+function Transfer({ site }: SiteProps) {
+  const { name } = site
   const { isPrivate = false } = useNetwork()
   const { member, members } = useVisitor().visitor!
   const nameOf = useAccountName()
@@ -85,6 +86,7 @@ function Transfer({ site: { name } }: SiteProps) {
       isDangerous
       typed={name}
       operation="name.transfer"
+      shown={site}
       input={({ to = '', data }) => ({ site: name, to: to.trim(), handsOver: data !== undefined })}
       command={commands}
       done={`${name} is transferred.`}
@@ -117,7 +119,8 @@ function Transfer({ site: { name } }: SiteProps) {
   )
 }
 
-function Unpublish({ site: { name, domains } }: SiteProps) {
+function Unpublish({ site }: SiteProps) {
+  const { name, domains } = site
   return (
     <OperationButton
       label="Unpublish"
@@ -126,6 +129,7 @@ function Unpublish({ site: { name, domains } }: SiteProps) {
       isDangerous
       typed={name}
       operation="site.unpublish"
+      shown={site}
       input={() => ({ site: name })}
       command={() => ({ command: 'unpublish', arguments: [name] })}
       done={`${name} is offline.`}

@@ -1,7 +1,7 @@
 // The health of the visitor's sites, for all pages below `#sites`, and the table of their targets.
 
 import { createContext, type RenderableProps } from 'preact'
-import { useContext, useEffect } from 'preact/hooks'
+import { useContext } from 'preact/hooks'
 import { agoText } from '../../../client/operations/duration-text.ts'
 import type { HealthState, TargetHealth } from '../../../services/health/api/health.ts'
 import { effectText, stateWords } from '../../../services/health/api/target-text.ts'
@@ -12,7 +12,6 @@ import { sentenceText, timeText } from '../format-text.ts'
 import { type Reading, useOperation } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet } from '../wallet/visitor.tsx'
 
-const repeatMs = 10_000
 const targetsShown = 200
 
 const HealthContext = createContext<Reading<ResultOf<'site.health'>> | undefined>(undefined)
@@ -21,14 +20,10 @@ export const useHealth = (): Reading<ResultOf<'site.health'>> => useContext(Heal
 
 export function WithHealth({ children }: RenderableProps<object>) {
   const health = useOperation('site.health', {}, { signs: true, isKept: false })
-  const { result, error, reload } = health
-  useEffect(() => {
-    // A wallet in the browser would ask for each signature.
-    if (hasBrowserWallet() || (result ?? error) === undefined) return undefined
-    const timer = window.setTimeout(reload, repeatMs)
-    return () => clearTimeout(timer)
-  }, [result, error])
-  return <HealthContext value={health}>{children}</HealthContext>
+  // An earlier result would call a site healthy whose state is unknown.
+  return (
+    <HealthContext value={health.error ? { ...health, result: undefined } : health}>{children}</HealthContext>
+  )
 }
 
 /** Explains why the badges cannot say what visitors get. */

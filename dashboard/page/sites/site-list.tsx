@@ -88,7 +88,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
     .filter(({ actions, expiresAt }) => actions.includes('statistics') && expiresAt > Date.now())
     .map(({ name }) => name)
   const input = counted.length > 0 ? { sites: counted, days } : undefined
-  const traffic = useOperation('site.statistics', input, { signs: true })
+  const traffic = useOperation('site.statistics', input, { signs: true, repeatMs })
   const statistics = new Map(traffic.result?.map(one => [one.name, one]))
   return (
     <>

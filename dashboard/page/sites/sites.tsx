@@ -31,7 +31,7 @@ import { useUsedParts } from './used-parts.tsx'
 
 /** No label of a site has an underscore. */
 const newSite = '_new'
-const repeatMs = 120_000
+const repeatMs = 30_000
 
 const allParts: readonly SitePart[] = [
   { name: 'overview', title: 'Overview', Part: Overview },

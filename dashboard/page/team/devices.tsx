@@ -73,6 +73,7 @@ function RevokeDevice({ device }: { readonly device: ListedDevice }) {
       title={`Revoke the device ${name}`}
       isDangerous
       operation="device.revoke"
+      shown={device}
       input={values => ({ device: account, keepsLinked: values['keep'] !== undefined })}
       command={values => ({ ...revocation(id), options: { 'keep-linked': values['keep'] !== undefined } })}
       done={revoked =>
@@ -109,8 +110,8 @@ export function SignOutDevice({ onRevoked }: { readonly onRevoked: () => void })
     <OperationButton
       label="Sign out"
       title="Sign out of this device"
-      operation="device.revoke"
-      input={() => ({ device: address })}
+      operation="device.signOut"
+      input={() => ({})}
       command={() => revocation(address)}
       done={() => {
         onRevoked()
@@ -134,7 +135,7 @@ function OwnEffects() {
 export function Devices({ members }: { readonly members: readonly ListedMember[] }) {
   return (
     <ReadCard
-      of={useOperation('device.list', {}, { repeatMs: 10_000 })}
+      of={useOperation('device.list', {})}
       what="devices"
       title="Linked devices"
       tools={<LinkDevice members={members} />}

@@ -20,7 +20,7 @@ type ListProps = TeamList & { readonly canChange: boolean }
 const people = ['publisher', 'viewer', 'administrator'] as const
 
 export function Members() {
-  const list = useOperation('member.list', {}, { repeatMs: 10_000 })
+  const list = useOperation('member.list', {})
   const { rights } = useVisitor().visitor!
   const canChange = rights?.role === 'administrator'
   const note = 'The team owns all sites and domains. Administrators invite and remove its members.'
@@ -106,13 +106,13 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
       title={`Change the role of ${name}`}
       confirm="Save"
       operation="member.setRole"
+      shown={member}
       input={values => ({
         member: account,
         role: values['role'] as (typeof people)[number],
         sites: siteOption(values),
         domains: wordsIn(values['domains']),
         allSites: values['reach'] === 'all',
-        shown: values['shown'],
       })}
       command={values => ({
         command: 'network role',
@@ -204,6 +204,7 @@ function Invitations({ invitations, canChange }: ListProps) {
                 title={`Revoke ${id}`}
                 isDangerous
                 operation="member.revokeInvitation"
+                shown={{ usesLeft }}
                 input={() => ({ id })}
                 command={() => ({ command: 'network revoke', arguments: [id] })}
                 done="The invitation is revoked."

@@ -12,7 +12,6 @@ import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { capitalized } from './role-fields.tsx'
 
-const repeatMs = 10_000
 const backupStates = {
   current: ['good', 'Current'],
   failing: ['bad', 'Failed or overdue'],
@@ -45,7 +44,7 @@ export function Monitoring() {
 function Backups() {
   const note = 'A backup contains the keys of its server, so the operator sets it up there.'
   return (
-    <ReadCard title="Backups" note={note} of={useOperation('backup.list', {}, { repeatMs })} what="backups">
+    <ReadCard title="Backups" note={note} of={useOperation('backup.list', {})} what="backups">
       {edges => (
         <Table class="rows" heads={['Server', 'State', 'Schedule', 'Last complete backup']}>
           {edges.map(({ edge, state, schedule }) => (
@@ -72,7 +71,7 @@ const warningsOf = ({ failures, silentEdges }: ResultOf<'notification.read'>): s
 ]
 
 function Notifications() {
-  const notifications = useOperation('notification.read', {}, { repeatMs })
+  const notifications = useOperation('notification.read', {})
   return (
     <ReadCard title="Notifications" of={notifications} what="notifications">
       {state => (
@@ -91,6 +90,7 @@ function Notifications() {
                     title={`Set the ${kind}`}
                     confirm="Save"
                     operation="notification.change"
+                    shown={state}
                     input={({ url }) => ({ [kind]: url })}
                     command={() => ({ command: 'network notify set', options: { [kind]: '-' } })}
                     warningsOf={warningsOf}
@@ -110,6 +110,7 @@ function Notifications() {
                       title={`Remove the ${kind}`}
                       isDangerous
                       operation="notification.change"
+                      shown={state}
                       input={() => ({ [kind]: null })}
                       command={() => ({ command: 'network notify remove', options: { [kind]: true } })}
                       warningsOf={warningsOf}

@@ -82,20 +82,11 @@ interface RoleFieldsProps {
   readonly present?: ListedMember
 }
 
-export function RoleFields({ roles, present: listed }: RoleFieldsProps) {
-  // The list is refreshed behind the form, which must keep what it has shown.
-  const [present] = useState(listed)
+export function RoleFields({ roles, present }: RoleFieldsProps) {
   const [role, setRole] = useState(present?.role ?? roles[0]!)
   const choices = roles.map(one => [one, capitalized(one)] as const)
   return (
     <>
-      {present && (
-        <input
-          type="hidden"
-          name="shown"
-          value={JSON.stringify([present.role, present.sites, present.domains])}
-        />
-      )}
       <div onInput={event => setRole(valueIn(event) as MemberRole)}>
         <Field label="Role" name="role" choices={choices} value={role} hint={roleHints[role]} />
       </div>

@@ -43,7 +43,11 @@ const cacheResults = new Map([
 const statusClasses = ['', 'interim', 'success', 'redirect or unchanged', 'client error', 'server error']
 
 export function useTraffic(name: string, days: number) {
-  const reading = useOperation('site.statistics', { sites: [name], days, details: true }, { signs: true })
+  const reading = useOperation(
+    'site.statistics',
+    { sites: [name], days, details: true },
+    { signs: true, repeatMs: 60_000 },
+  )
   return { ...reading, result: reading.result?.[0] }
 }
 
@@ -147,7 +151,10 @@ export function TrafficSummary({ statistics }: { readonly statistics: SiteStatis
 /** Reads only on demand, because each edge sums up all sites. */
 export function TrafficRanking({ days }: { readonly days: number }) {
   const [isOpen, setOpen] = useState(false)
-  const ranking = useOperation('site.rankTraffic', isOpen ? { days } : undefined, { signs: true })
+  const ranking = useOperation('site.rankTraffic', isOpen ? { days } : undefined, {
+    signs: true,
+    repeatMs: Infinity,
+  })
   return isOpen ? (
     <Read of={ranking} what="traffic">
       {found => (

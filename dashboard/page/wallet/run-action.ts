@@ -19,6 +19,8 @@ export interface ActionListeners {
   readonly onProgress?: (event: ProgressEvent) => void
   readonly onWarning?: (text: string) => void
   readonly onLines?: (lines: readonly object[]) => void
+  /** Called when the wallet in the browser gets a request. */
+  readonly onWallet?: () => void
   /** Answers an operation's questions. If omitted, the answer is no. */
   readonly ask?: (question: Question) => Promise<boolean>
 }
@@ -38,6 +40,7 @@ export async function runAction<Result>(
     if (method === consentMethod) return listeners.ask?.(params[0] as Question)
     const { key } = readSession()
     if (method === signMethod && key !== undefined) return signDigest(key, `${params[0]}`)
+    listeners.onWallet?.()
     const missing = { code: 4900, message: 'The wallet with which you signed in is no longer available.' }
     return findWallet?.()?.provider.request({ method, params }) ?? Promise.reject(missing)
   }

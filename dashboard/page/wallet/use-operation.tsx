@@ -4,12 +4,13 @@
 // its result is kept until the page is loaded again.
 
 import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
+import { useState } from 'preact/hooks'
+import type { InputOf, NameOfKind, ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, type CardProps } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { useRound } from '../use-polling.tsx'
+import { useRefresh } from '../use-refresh.tsx'
 import { type ActionError, hasBrowserWallet, useVisitor } from './visitor.tsx'
 
 export interface Reading<Result> {
@@ -26,6 +27,7 @@ interface Outcome {
   readonly result?: unknown
   readonly error?: ActionError
   readonly warnings: readonly string[]
+  readonly hasAskedWallet: boolean
 }
 
 const results = new Map<string, unknown>()
@@ -34,12 +36,12 @@ interface ReadOptions {
   readonly signs?: boolean
   /** Whether to cache the result. Not for one that a form edits, because the form would start with stale data. */
   readonly isKept?: boolean
-  /** Pause before the operation runs again. If that fails, the last result stays. */
+  /** Pause before the operation runs again, as for `useRefresh`. If that fails, the last result stays. */
   readonly repeatMs?: number
 }
 
 /** Without an input, nothing is read. */
-export function useOperation<Name extends OperationName>(
+export function useOperation<Name extends NameOfKind<'reading'>>(
   name: Name,
   input: InputOf<Name> | undefined,
   { signs = false, isKept = true, repeatMs }: ReadOptions = {},
@@ -50,33 +52,26 @@ export function useOperation<Name extends OperationName>(
   const [round, reload] = useRound()
   const [outcome, setOutcome] = useState<Outcome>()
   const isWanted = !(signs && hasBrowserWallet()) || round > 0
-  useEffect(() => {
-    if (request === undefined || !isWanted) return undefined
-    const left = new AbortController()
-    const warnings: string[] = []
-    act('operation', request, { signal: left.signal, onWarning: text => void warnings.push(text) }).then(
-      result => {
-        if (isKept) results.set(key, result)
-        setOutcome({ key, result, warnings })
-      },
-      error =>
-        left.signal.aborted ||
-        setOutcome(last => ({ ...(repeatMs && last?.key === key && last), key, error, warnings })),
-    )
-    return () => left.abort()
-  }, [key, round])
-  useEffect(() => {
-    if (repeatMs === undefined || outcome === undefined) return undefined
-    const timer = window.setInterval(() => {
-      // A dialog would vanish with its row, before its outcome is read.
-      if (document.querySelector('dialog[open]')) return
-      clearInterval(timer)
-      reload()
-    }, repeatMs)
-    return () => clearInterval(timer)
-  }, [outcome])
   const own = outcome?.key === key ? outcome : undefined
   const result = (own === undefined ? results.get(key) : own.result) as ResultOf<Name> | undefined
+  const read = (signal: AbortSignal): Promise<() => void> => {
+    const run = { key, warnings: [] as string[], hasAskedWallet: false }
+    const onWarning = (text: string): void => void run.warnings.push(text)
+    const onWallet = (): void => void (run.hasAskedWallet = true)
+    return act('operation', request!, { signal, onWarning, onWallet }).then(
+      result => () => {
+        if (isKept) results.set(key, result)
+        setOutcome({ ...run, result })
+      },
+      error => () => setOutcome(last => ({ ...(last?.key === key && last), ...run, error })),
+    )
+  }
+  const refresh = {
+    read,
+    hasAnswer: result !== undefined,
+    repeatMs: own?.hasAskedWallet ? Infinity : repeatMs,
+  }
+  useRefresh(request && isWanted ? refresh : undefined, [key, round])
   return {
     result,
     error: own?.error,

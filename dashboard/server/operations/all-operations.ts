@@ -30,7 +30,11 @@ export const operations = {
 } satisfies Record<string, Operation>
 
 export type OperationName = keyof typeof operations
-export type InputOf<Name extends OperationName> = InferInput<(typeof operations)[Name]['input']>
+export type NameOfKind<Kind> = {
+  [Name in OperationName]: (typeof operations)[Name]['kind'] extends Kind ? Name : never
+}[OperationName]
+export type InputOf<Name extends OperationName> = InferInput<(typeof operations)[Name]['input']> &
+  (Name extends NameOfKind<'reviewed'> ? { readonly shown: string } | { readonly dryRun: true } : unknown)
 export type ResultOf<Name extends OperationName> = Sent<Awaited<ReturnType<(typeof operations)[Name]['run']>>>
 
 /** An operation without a result sends null. */

@@ -1,14 +1,17 @@
 // Operations on the DNSSEC keys that the team keeps. None uses a key folder, which would be that of this machine.
 
 import * as v from 'valibot'
+import { listDomains } from '../../../client/domains/domain-overview.ts'
 import { finishMoves } from '../../../client/domains/finish-moves.ts'
+import { readRegistrarEntries } from '../../../client/domains/registrar-entries.ts'
 import {
   type DomainOutcome,
   signAllDomains,
   unsignAllDomains,
 } from '../../../client/domains/sign-all-domains.ts'
 import { type SignedDomain, signDomain, unsignDomain } from '../../../client/domains/sign-domain.ts'
-import { domain, flag, operation, text } from './operation.ts'
+import { domain, flag, type OperationContext, text } from './operation.ts'
+import { replacement } from './replacement.ts'
 
 type Outcome = DomainOutcome<
   Pick<SignedDomain, 'warnings'> & Partial<Pick<SignedDomain, 'nextSteps' | 'rollover'>>
@@ -29,9 +32,21 @@ function summaryOf(outcomes: readonly Outcome[], state?: string) {
   }))
 }
 
+type OfDomain = { readonly domain?: string | undefined }
+
+/** The page shows the DS records of one domain, or the names of all. */
+const signing = {
+  shown: v.array(v.string()),
+  what: ({ domain }: OfDomain) => (domain ? `The DNSSEC key of ${domain}` : 'The list of domains'),
+  async current({ domain }: OfDomain, request: OperationContext['request']) {
+    if (domain === undefined) return (await listDomains(request)).domains.map(one => one.domain)
+    return [...((await readRegistrarEntries({ ...request, domain })).signer?.facts.ds ?? [])]
+  },
+}
+
 /** Without `domain`, an operation applies to all signed domains. */
 export const dnssecOperations = {
-  'dns.sign': operation({
+  'dns.sign': replacement({
     input: {
       domain: v.optional(domain),
       advance: flag,
@@ -40,6 +55,7 @@ export const dnssecOperations = {
       server: v.optional(v.pipe(text(64), v.ip('must be an IP address'))),
       roll: v.optional(v.picklist(['zsk', 'ksk'])),
     },
+    ...signing,
     async run({ domain, roll: role, server, ...input }, context) {
       const request = { ...context.request, withoutFolder: true }
       const choices = { ...input, ...request, with: server, roll: role && { role } }
@@ -49,8 +65,9 @@ export const dnssecOperations = {
       return summaryOf(await signAllDomains(choices))
     },
   }),
-  'dns.unsign': operation({
+  'dns.unsign': replacement({
     input: { domain: v.optional(domain) },
+    ...signing,
     async run({ domain }, context) {
       const request = { ...context.request, withoutFolder: true }
       const state = 'is not signed now.'

@@ -8,9 +8,10 @@ import { type AddDomainsRequest, addDomains } from '../../../client/domains/add-
 import { importDomain } from '../../../client/domains/import-domain.ts'
 import { notableChanges } from '../../../client/domains/read-export.ts'
 import type { Upload } from '../../../client/domains/read-upload.ts'
-import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
+import { digestOf } from '../../../client/operations/shown-plan.ts'
 import { zoneUploads } from '../../overviews/zone-uploads.ts'
-import { domain, flag, listOf, operation, shown, text } from './operation.ts'
+import { domain, flag, listOf, text, unconditional } from './operation.ts'
+import { reviewed } from './replacement.ts'
 
 const { filesMax, bytesMax, nameCharsMax } = zoneUploads
 const tooLarge = `must have at most ${bytesMax} bytes`
@@ -50,7 +51,7 @@ async function addUnsigned(request: AddDomainsRequest) {
 }
 
 export const domainImportOperations = {
-  'domain.add': operation({
+  'domain.add': unconditional({
     input: { domain },
     async run(input, { request }) {
       const { domains, site } = await addUnsigned({ ...request, domains: [input] })
@@ -61,15 +62,15 @@ export const domainImportOperations = {
     },
   }),
   /** A domain that has other records already fails, and is left as it is. */
-  'domain.addFiles': operation({
+  'domain.addFiles': unconditional({
     input: { files, ...choices },
     run: ({ files, ...input }, { request }) =>
       addUnsigned({ ...input, ...request, domains: files.map(uploadOf) }),
   }),
-  /** The records are replaced only with the digest that the dry run has returned. */
-  'domain.import': operation({
-    input: { domain, file, ...choices, shown: v.optional(shown) },
-    async run({ file, shown, ...input }, { request }) {
+  'domain.import': reviewed({
+    input: { domain, file, ...choices },
+    refusal: 'The records have changed since the review.',
+    async run({ file, ...input }, { request }, onPlan) {
       const { difference, warnings, ...notes } = await importDomain({
         ...input,
         ...request,
@@ -77,10 +78,7 @@ export const domainImportOperations = {
         unsigned: true,
         // The result has these warnings too.
         onWarning: () => {},
-        onPlan(plan) {
-          if (!input.dryRun)
-            requireShown(shown, plan.difference, 'The records have changed since the review.')
-        },
+        onPlan: plan => onPlan(plan.difference),
       })
       for (const text of [...warnings, ...notableChanges(notes)]) request.onWarning(text)
       return { difference, digest: digestOf(difference) }

@@ -3,24 +3,20 @@
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { addDomains } from '../../../client/domains/add-domains.ts'
+import { listDomains } from '../../../client/domains/domain-overview.ts'
 import { releaseAllDomains } from '../../../client/domains/release-domains.ts'
-import { domain, flag, operation, whole } from './operation.ts'
+import { domain, flag, unconditional } from './operation.ts'
+import { replacement } from './replacement.ts'
 
 export const domainReleaseOperations = {
-  /** `count` is the number of domains that the page has shown. */
-  'domain.releaseAll': operation({
-    input: { count: whole(1, 2 ** 31 - 1), dropMx: flag },
-    run: ({ count, dropMx }, { request }) =>
-      releaseAllDomains({
-        ...request,
-        dropMx,
-        async onPlan(domains) {
-          if (domains.length !== count)
-            throw new Fault('input/declined', 'The list of domains has changed. Nothing was released.')
-        },
-      }),
+  'domain.releaseAll': replacement({
+    input: { dropMx: flag },
+    shown: v.array(v.object({ domain })),
+    what: () => 'The list of domains',
+    current: async (_, request) => (await listDomains(request)).domains.filter(one => one.mayChange),
+    run: (input, { request }) => releaseAllDomains({ ...input, ...request }),
   }),
-  'domain.restore': operation({
+  'domain.restore': unconditional({
     input: { domain: v.optional(domain) },
     async run(input, { request }) {
       const named = input.domain === undefined ? undefined : [input]

@@ -3,7 +3,6 @@
 import * as v from 'valibot'
 import {
   addRecord,
-  type ChangeRequest,
   removeRecord,
   setRecord,
   undoRecordChange,
@@ -15,13 +14,16 @@ import { readDomainQueries } from '../../../client/domains/domain-queries.ts'
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
 import { readRegistrarEntries } from '../../../client/domains/registrar-entries.ts'
 import { releaseDomain } from '../../../client/domains/release-domains.ts'
-import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
+import { digestOf } from '../../../client/operations/shown-plan.ts'
+import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { detailDaysMax } from '../../../services/usage/api/usage.ts'
 import { domainReleaseOperations } from './domain-releases.ts'
-import { domain, flag, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
+import { domain, flag, type OperationContext, reading, site, text, whole } from './operation.ts'
+import { replacement, reviewed } from './replacement.ts'
 
 const data = text(65_535)
-const record = { domain, name: text(1024), type: text(32), data, dryRun: flag }
+const record = { domain, name: text(1024), type: text(32), data }
+const recordsChanged = 'The records have changed since the review.'
 
 /** A dialog stays open to show the warnings that it has received. */
 function withWarnings(change: RecordChange, { request }: OperationContext): RecordChange {
@@ -29,53 +31,62 @@ function withWarnings(change: RecordChange, { request }: OperationContext): Reco
   return change
 }
 
-/** A change is made only with the digest that its dry run has returned. */
-async function reviewed<Input extends { readonly shown?: string | undefined }>(
-  change: (request: NoInfer<Input> & Omit<ChangeRequest, 'domain'>) => Promise<RecordChange>,
-  input: Input,
-  context: OperationContext,
-) {
-  const onDifference = (lines: readonly string[]): void =>
-    requireShown(input.shown, lines, 'The records have changed since the review.')
-  const made = withWarnings(await change({ ...input, ...context.request, onDifference }), context)
-  return { ...made, digest: digestOf(made.difference) }
+function withDigest(change: RecordChange, context: OperationContext) {
+  return { ...withWarnings(change, context), digest: digestOf(change.difference) }
+}
+
+const withSites = v.object({ sites: v.array(v.string()) })
+
+async function findDomain({ domain }: { readonly domain: string }, request: OperationContext['request']) {
+  const wanted = requireDomain(domain)
+  return (await listDomains(request)).domains.find(one => one.domain === wanted)
 }
 
 export const domainOperations = {
-  'domain.list': operation({
+  'domain.list': reading({
     input: {},
     run: (_, { request }) => listDomains(request),
   }),
-  'domain.registrar': operation({
+  'domain.registrar': reading({
     input: { domain },
     run: (input, { request }) => readRegistrarEntries({ ...input, ...request }),
   }),
-  'domain.queries': operation({
+  'domain.queries': reading({
     input: { domain, days: whole(1, detailDaysMax) },
     run: (input, { request }) => readDomainQueries({ ...input, ...request }),
   }),
-  'domain.claim': operation({
+  'domain.claim': replacement({
     input: { domain, site },
+    shown: v.nullable(withSites),
+    what: ({ domain }) => domain,
+    async current(input, request) {
+      const found = await findDomain(input, request)
+      return found?.sites.some(other => other !== input.site) ? found : undefined
+    },
+    question: ({ domain, site }) => `${domain} shows another site. Connect it to ${site}?`,
     run: (input, { request }) => claimDomain({ ...input, ...request }),
   }),
-  'domain.release': operation({
+  'domain.release': replacement({
     input: { domain, dropMx: flag },
+    shown: withSites,
+    what: ({ domain }) => domain,
+    current: findDomain,
     run: (input, { request }) => releaseDomain({ ...input, ...request }),
   }),
   ...domainReleaseOperations,
-  'dns.list': operation({
+  'dns.list': reading({
     input: { domain },
     run: (input, { request }) => listRecords({ ...input, ...request }),
   }),
-  'dns.export': operation({
+  'dns.export': reading({
     input: { domain },
     run: (input, { request }) => exportRecords({ ...input, ...request }),
   }),
-  'dns.history': operation({
+  'dns.history': reading({
     input: { domain, count: v.optional(whole(1, 1000), 20) },
     run: (input, { request }) => listRecordChanges({ ...input, ...request }),
   }),
-  'dns.add': operation({
+  'dns.add': reviewed({
     input: {
       ...record,
       ttlS: v.optional(whole(0, 2 ** 31 - 1)),
@@ -87,17 +98,34 @@ export const domainOperations = {
       insteadOf: v.optional(data),
       replaces: flag,
       dropMx: flag,
-      shown: v.optional(shown),
+      dryRun: flag,
     },
-    run: (input, context) => reviewed(input.replaces ? setRecord : addRecord, input, context),
+    refusal: recordsChanged,
+    async run(input, context, onDifference) {
+      const change = input.replaces ? setRecord : addRecord
+      return withDigest(await change({ ...input, ...context.request, onDifference }), context)
+    },
   }),
-  'dns.remove': operation({
+  'dns.remove': replacement({
     input: { ...record, dropMx: flag },
+    shown: v.object({
+      ttlS: v.number(),
+      ...v.entriesFromList(['weight', 'family'], v.optional(v.number())),
+      ...v.entriesFromList(['check', 'near'], v.optional(v.string())),
+      isBackup: v.optional(v.boolean()),
+    }),
+    what: ({ name, type }) => `The record ${name} ${type}`,
+    async current({ domain, name, type, data }, request) {
+      const { records, implied } = await listRecords({ ...request, domain, name })
+      return [...records, ...implied].find(one => one.type === type && one.data === data)
+    },
     run: async (input, context) =>
       withWarnings(await removeRecord({ ...input, ...context.request }), context),
   }),
-  'dns.undo': operation({
-    input: { domain, change: text(64), dryRun: flag, dropMx: flag, shown: v.optional(shown) },
-    run: (input, context) => reviewed(undoRecordChange, input, context),
+  'dns.undo': reviewed({
+    input: { domain, change: text(64), dryRun: flag, dropMx: flag },
+    refusal: recordsChanged,
+    run: async (input, context, onDifference) =>
+      withDigest(await undoRecordChange({ ...input, ...context.request, onDifference }), context),
   }),
 }

@@ -13,10 +13,12 @@ const rule = text(4096)
 
 export const edgeOperations = {
   'edge.check': serverOperation({
+    kind: 'reading',
     input: {},
     run: async (_, { checkServer }) => ({ checks: await checkServer() }),
   }),
   'edge.checkDelegation': serverOperation({
+    kind: 'reading',
     input: {},
     async run(_, { server, commandOptions }) {
       const roots = (await edgeSettings(server)).settings['domains.roots'].split(',')
@@ -34,6 +36,7 @@ export const edgeOperations = {
     },
   }),
   'deny.list': serverOperation({
+    kind: 'reading',
     input: {},
     async run(_, { server }) {
       const { data, settings } = await edgeSettings(server)
@@ -41,10 +44,12 @@ export const edgeOperations = {
     },
   }),
   'deny.add': serverOperation({
+    kind: 'unconditional',
     input: { rule, reason: v.optional(text(1000)) },
     run: async (input, { server }) => addDenyRule({ ...input, data: (await edgeSettings(server)).data }),
   }),
   'deny.remove': serverOperation({
+    kind: 'unconditional',
     input: { rule },
     run: async (input, { server }) => removeDenyRule({ ...input, data: (await edgeSettings(server)).data }),
   }),

@@ -8,7 +8,17 @@ import { dayMs } from '../../../base/time-units.ts'
 import { createDeployKey, listDeployKeys, revokeDeployKey } from '../../../client/keys/deploy-keys.ts'
 import { createKey, listKeys, revokeKey } from '../../../client/keys/key-requests.ts'
 import { createRedisAccess, revokeRedisAccess } from '../../../client/keys/redis-passwords.ts'
-import { flag, listOf, operation, site, text, whole } from './operation.ts'
+import {
+  flag,
+  listOf,
+  type OperationContext,
+  reading,
+  site,
+  text,
+  unconditional,
+  whole,
+} from './operation.ts'
+import { replacement } from './replacement.ts'
 
 const name = text(400)
 const scopes = listOf(text(40), 20)
@@ -18,12 +28,19 @@ const deployScopes = v.pipe(
   v.transform(list => (list.length === 0 ? undefined : list)),
 )
 
+const withAddress = v.object({ address: v.string() })
+const deployKey = {
+  what: () => 'The deploy key',
+  current: async (input: { readonly site: string }, request: OperationContext['request']) =>
+    (await listDeployKeys({ ...input, ...request }))[0],
+}
+
 export const keyOperations = {
-  'key.list': operation({
+  'key.list': reading({
     input: { hasEnded: flag },
     run: (input, { request }) => listKeys({ ...input, ...request }),
   }),
-  'key.create': operation({
+  'key.create': unconditional({
     input: {
       name,
       sites: v.union([v.literal('all'), listOf(name)]),
@@ -34,16 +51,30 @@ export const keyOperations = {
     run: ({ days, ...input }, { request }) =>
       createKey({ ...input, ...request, untilAt: days && Date.now() + days * dayMs }),
   }),
-  'key.revoke': operation({
+  'key.revoke': replacement({
     input: { name },
+    shown: v.object({
+      account: v.nullable(v.string()),
+      madeAt: v.nullable(v.number()),
+      scopes: v.array(v.string()),
+      // Only the first use counts, or a thief could keep a key by using it.
+      usedAt: v.pipe(
+        v.nullable(v.number()),
+        v.transform(at => at !== null),
+      ),
+    }),
+    what: ({ name }) => `The key ${name}`,
+    current: async ({ name }, request) => (await listKeys(request)).keys.find(one => one.name === name),
     run: (input, { request }) => revokeKey({ ...input, ...request }),
   }),
-  'deployKey.list': operation({
+  'deployKey.list': reading({
     input: { site },
     run: (input, { request }) => listDeployKeys({ ...input, ...request }),
   }),
-  'deployKey.create': operation({
+  'deployKey.create': replacement({
     input: { site, scopes: deployScopes, passphrase: v.optional(text(1024), '') },
+    ...deployKey,
+    shown: v.nullable(withAddress),
     // The visitor gets the text of the key's file, and this machine keeps no copy.
     async run({ passphrase, ...input }, { request }) {
       await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-page-'))
@@ -57,15 +88,17 @@ export const keyOperations = {
       return { ...made, fileText: await readFile(file, 'utf8') }
     },
   }),
-  'deployKey.revoke': operation({
+  'deployKey.revoke': replacement({
     input: { site },
+    ...deployKey,
+    shown: withAddress,
     run: (input, { request }) => revokeDeployKey({ ...input, ...request }),
   }),
-  'redis.create': operation({
+  'redis.create': unconditional({
     input: { site, tls: flag },
     run: (input, { request }) => createRedisAccess({ ...input, ...request }),
   }),
-  'redis.revoke': operation({
+  'redis.revoke': unconditional({
     input: { site },
     run: (input, { request }) => revokeRedisAccess({ ...input, ...request }),
   }),

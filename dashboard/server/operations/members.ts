@@ -2,13 +2,15 @@
 
 import * as v from 'valibot'
 import { omitEmpty } from '../../../client/operations/optional-lists.ts'
+import { withWallet } from '../../../client/operations/signed-request.ts'
 import { createDeviceLink, listDevices, revokeDevice } from '../../../client/team/devices.ts'
+import { findMember } from '../../../client/team/members.ts'
 import {
+  consequencesOf,
   previewRemoval,
   type RemovalRequest,
   removalDigest,
   removeMember,
-  requireShownRemoval,
 } from '../../../client/team/removal-requests.ts'
 import {
   inviteMember,
@@ -17,7 +19,8 @@ import {
   revokeInvitation,
   setRole,
 } from '../../../client/team/team-requests.ts'
-import { flag, listOf, operation, shown, text, whole } from './operation.ts'
+import { flag, listOf, reading, text, unconditional, whole } from './operation.ts'
+import { replacement, reviewed } from './replacement.ts'
 
 const name = text(400)
 const roles = ['administrator', 'publisher', 'viewer'] as const
@@ -36,68 +39,88 @@ const invitation = {
   uses: number,
 }
 const id = v.pipe(v.string(), v.regex(/^[0-9a-f]{8}$/))
-const removal = { member: name, heir: v.optional(name), keepsKeys: flag, stopsTransfers: flag, shown }
+const removal = { member: name, heir: v.optional(name), keepsKeys: flag, stopsTransfers: flag }
+const texts = v.array(v.string())
 
 async function preview(request: RemovalRequest) {
   const removal = await previewRemoval(request)
   return { ...removal, digest: removalDigest(removal) }
 }
 
-function removeAsShown({ shown, ...request }: RemovalRequest & { readonly shown: string }) {
+function removeAsShown(request: RemovalRequest, onPlan: (plan: unknown) => void) {
   return removeMember({
     ...request,
     async approve(removal) {
       // The preview comes before the choice, and lists the services of kept keys too.
       const previewed = request.keepsKeys ? await previewRemoval({ ...request, keepsKeys: false }) : removal
-      requireShownRemoval(shown, previewed)
+      onPlan(consequencesOf(previewed))
       return true
     },
   })
 }
 
 export const memberOperations = {
-  'member.list': operation({ input: {}, run: (_, { request }) => listMembers(request) }),
-  'member.history': operation({
+  'member.list': reading({ input: {}, run: (_, { request }) => listMembers(request) }),
+  'member.history': reading({
     input: { subject: v.optional(name), limit: whole(1, 1000) },
     run: (input, { request }) => listChanges({ ...input, ...request }),
   }),
-  'member.setRole': operation({
+  'member.setRole': replacement({
     input: {
       member: name,
       role: v.picklist(roles),
       sites: names,
       domains: names,
       allSites: flag,
-      shown: v.optional(v.string()),
     },
+    shown: v.object({
+      role: v.string(),
+      sites: v.optional(v.union([v.literal('all'), texts])),
+      domains: v.optional(texts),
+    }),
+    what: () => 'The role of this member',
+    current: async ({ member }, request) => findMember((await listMembers(request)).members, member),
     run({ allSites, ...input }, { request }) {
       const sites = (input.sites ?? input.domains) === undefined ? 'keep' : input.sites
       return setRole({ ...input, ...request, askFirst: request.ask, sites: allSites ? 'all' : sites })
     },
   }),
-  'member.invite': operation({
+  'member.invite': unconditional({
     input: invitation,
     run: (input, { request }) => inviteMember({ ...input, ...request }),
   }),
-  'member.revokeInvitation': operation({
+  'member.revokeInvitation': replacement({
     input: { id },
+    shown: v.object({ usesLeft: v.number() }),
+    what: ({ id }) => `The invitation ${id}`,
+    current: async ({ id }, request) => (await listMembers(request)).invitations.find(one => one.id === id),
     run: (input, { request }) => revokeInvitation({ ...input, ...request }),
   }),
-  'member.previewRemoval': operation({
+  'member.previewRemoval': reading({
     input: { member: name },
     run: (input, { request }) => preview({ ...input, ...request }),
   }),
-  'member.remove': operation({
+  'member.remove': reviewed({
     input: removal,
-    run: (input, { request }) => removeAsShown({ ...input, ...request }),
+    refusal: 'What ends with this member has changed since it was shown.',
+    hint: 'Review it, and confirm again. `inxt network remove --yes` removes a member who keeps making changes.',
+    run: (input, { request }, onPlan) => removeAsShown({ ...input, ...request }, onPlan),
   }),
-  'device.link': operation({
+  'device.link': unconditional({
     input: { member: v.optional(name) },
     run: (input, { request }) => createDeviceLink({ ...input, ...request }),
   }),
-  'device.list': operation({ input: {}, run: (_, { request }) => listDevices(request) }),
-  'device.revoke': operation({
+  'device.list': reading({ input: {}, run: (_, { request }) => listDevices(request) }),
+  'device.revoke': replacement({
     input: { device: name, keepsLinked: v.optional(v.boolean()) },
+    shown: v.object({ keys: texts, linkedDevices: texts }),
+    what: () => 'The device',
+    current: async ({ device }, request) => (await listDevices(request)).find(one => one.account === device),
     run: (input, { request }) => revokeDevice({ ...input, ...request }),
+  }),
+  'device.signOut': unconditional({
+    input: {},
+    run: async (_, { request }) =>
+      revokeDevice({ ...request, device: await withWallet(request, async (_, { address }) => address) }),
   }),
 }

@@ -1,4 +1,7 @@
 // A row of the table of operations (docs/design/code.md), and the inputs that rows share.
+//
+// Each row chooses a kind, and so says whether it needs to know what the visitor has seen. replacement.ts has the two
+// kinds that do.
 
 import * as v from 'valibot'
 import type { Infer } from '../../../base/schema.ts'
@@ -27,10 +30,11 @@ export interface ServerContext extends OperationContext {
   readonly checkServer: () => Promise<CheckResult[]>
 }
 
-type Fields = v.ObjectEntries
-type Input<Given extends Fields> = v.StrictObjectSchema<Given, undefined>
+export type Fields = v.ObjectEntries
+export type Input<Given extends Fields> = v.StrictObjectSchema<Given, undefined>
 
-export interface Operation<Given extends Fields = Fields, Result = unknown> {
+export interface Operation<Given extends Fields = Fields, Result = unknown, Kind = string> {
+  readonly kind: Kind
   readonly input: Input<Given>
   /**
    * Usually edges and contracts decide what the visitor's signature allows. An operation that uses keys or files of
@@ -48,30 +52,39 @@ type AsJson<T> = T extends bigint | Uint8Array | ((...all: never[]) => unknown)
     : T
 
 /** The table does not compile with a result that JSON would change. */
-type Checked<Given extends Fields, Result> = [Result] extends [AsJson<Result>]
-  ? Operation<Given, Result>
-  : 'the result must be JSON'
+export type Checked<Result, Row> = [Result] extends [AsJson<Result>] ? Row : 'the result must be JSON'
 
 /** No input may be taken for a file, a wallet or an endpoint of this machine. */
-export function operation<Given extends Fields, Result>(row: {
+export interface Definition<Given extends Fields, Result> {
   readonly input: Given
   readonly needs?: 'local' | ('site' extends keyof Given ? 'owner' : never)
   run(input: Infer<Input<Given>>, context: OperationContext): Promise<Result>
-}): Checked<Given, Result> {
-  return { ...row, input: v.strictObject(row.input) } as Checked<Given, Result>
 }
+
+function ofKind<Kind extends string>(kind: Kind) {
+  return <Given extends Fields, Result>(row: Definition<Given, Result>) =>
+    ({ ...row, kind, input: v.strictObject(row.input) }) as Checked<Result, Operation<Given, Result, Kind>>
+}
+
+/** An operation that changes nothing, so that a page may repeat it. */
+export const reading = ofKind('reading')
+
+/** A change that cannot destroy the work of a colleague. all-operations.test.ts has the reason for each. */
+export const unconditional = ofKind('unconditional')
 
 export const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
 
 const server = text(64)
 
 /** An operation on an edge of this machine. Its input also has `server`, the address of that edge. */
-export function serverOperation<Given extends Fields, Result>(row: {
+export function serverOperation<Given extends Fields, Result, Kind extends 'reading' | 'unconditional'>(row: {
+  readonly kind: Kind
   readonly input: Given
   run(input: Infer<Input<Given>>, context: ServerContext): Promise<Result>
 }) {
   const input = v.strictObject({ ...row.input, server })
-  return { ...row, input, needs: 'operator' } as unknown as Checked<Given & { server: typeof server }, Result>
+  type Row = Operation<Given & { server: typeof server }, Result, Kind>
+  return { ...row, input, needs: 'operator' } as unknown as Checked<Result, Row>
 }
 
 export const site = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be a name such as my-blog'))
@@ -85,6 +98,3 @@ export const listOf = <Item extends v.GenericSchema>(item: Item, lengthMax = 500
   v.pipe(v.array(item), v.maxLength(lengthMax))
 
 export const flag = v.optional(v.boolean(), false)
-
-/** The digest of the plan that the visitor has seen (client/operations/shown-plan.ts). */
-export const shown = text(64)

@@ -15,8 +15,6 @@ export interface ScaleRequest extends SessionOptions {
   readonly site: string
   /** The number of machines. */
   readonly count: number
-  /** The number that the caller has seen. If somebody has changed it since, the request is refused. */
-  readonly ifCount?: number | undefined
 }
 
 /** Fault input/invalid. */
@@ -29,16 +27,11 @@ export function requireMachineCount(name: string, count: number): void {
 
 /** Changes the number of machines, and waits until they run. Faults: input/*, name/invalid, app/*, publish/*. */
 export async function scaleApplication(request: ScaleRequest): Promise<RunningApplication> {
-  const { site, count, ifCount, ...session } = request
+  const { site, count, ...session } = request
   const name = await labelOf(site)
   requireMachineCount(name, count)
   await refuseEarly(session, 'publish', name)
-  const { root, count: present } = await readApplication(session.network, name)
-  // A second attempt after a failed start finds its own number.
-  if (ifCount !== undefined && present !== ifCount && present !== count)
-    throw new Fault('input/declined', `somebody has scaled ${name} to ${present} meanwhile`, {
-      hint: 'Look at the application, and make your change again.',
-    })
+  const { root } = await readApplication(session.network, name)
   const before = parseApplication(await readPublished(session.network, root, session.openWallet))
   const most = before.countMax === undefined ? {} : { countMax: Math.max(count, before.countMax) }
   const changed = JSON.stringify({ ...before, count, ...most })

@@ -60,16 +60,6 @@ export function changeNotices(
   return [rulesNotice, ...(lost.length > 0 ? [`The partner stops serving ${lost.join(', ')}.`] : [])]
 }
 
-/** Fault input/declined if somebody has changed the quota since it was `seen`. */
-export function requireSeenQuota(partners: readonly Partner[], typed: string, seen: Partner['quota']): void {
-  const hosted = partners.filter(({ role, state }) => role === 'host' && state !== 'ended')
-  const now = seen && partnerToRemove(hosted, typed)?.quota
-  if (now && (now.diskBytes !== seen.diskBytes || now.trafficBytes !== seen.trafficBytes))
-    throw new Fault('input/declined', 'the quota has changed since it was shown', {
-      hint: 'Look at the new quota, and make your change again.',
-    })
-}
-
 /** Takes a name or an id. Fault input/invalid if it is ambiguous, so that nobody confirms a removal in vain. */
 export function partnerToRemove(partners: readonly Partner[], typed: string): Partner | undefined {
   const named = partners.filter(({ id, name }) => id === typed || name === typed)

@@ -23,7 +23,6 @@ import {
   newerCopyLines,
   partnerToRemove,
   partnerTrust,
-  requireSeenQuota,
   usualQuota,
 } from './partner-terms.ts'
 import { beginLogs } from './partner-zones.ts'
@@ -55,8 +54,6 @@ export interface PartnerQuotaRequest extends PartnerRequest {
   readonly diskBytes?: number | undefined
   /** Bytes that all edges send to the partner's visitors in a calendar month. */
   readonly trafficBytes?: number | undefined
-  /** The quota that the caller has seen. If the partner has another one now, the change is refused. */
-  readonly ifQuota?: Partner['quota']
 }
 
 export interface ChangedPartner extends PartnerState {
@@ -194,7 +191,6 @@ export function setPartnerQuota(request: PartnerQuotaRequest): Promise<ChangedPa
   const body = { partner, quota: { diskBytes, trafficBytes } }
   return withEdges(request, async ask => {
     const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
-    requireSeenQuota(partners, partner, request.ifQuota)
     const changed = await ask((edge, signed) => callEdge(edge, partnerApi.setQuota, { ...signed, body }))
     const before = partners.find(({ id, role }) => id === changed.id && role === 'host')
     return { ...changed, previousQuota: before?.quota }

@@ -133,6 +133,7 @@ function Partnership({ partner }: { readonly partner: Partner }) {
           title={name === '' ? 'Revoke the invitation' : `End the partnership with ${name}`}
           isDangerous
           operation="partner.remove"
+          shown={partner}
           input={() => ({ partner: id })}
           command={() => ({ command: 'partner remove', arguments: [id] })}
           warningsOf={warningsOf}
@@ -179,11 +180,12 @@ function QuotaButton({ id, quota }: { readonly id: string; readonly quota: Quota
       title="Change the quota"
       confirm="Save"
       operation="partner.quota"
-      input={values => ({ partner: id, ...quotaIn(values), ifQuota: quota })}
+      shown={{ quota }}
+      input={values => ({ partner: id, ...quotaIn(values) })}
       command={values => ({ command: 'partner quota', arguments: [id], options: quotaOptionsIn(values) })}
       done="The quota is changed."
     >
-      <QuotaFields key={JSON.stringify(quota)} quota={quota} />
+      <QuotaFields quota={quota} />
     </OperationButton>
   )
 }
@@ -224,6 +226,7 @@ function AddButton({ partner }: { readonly partner?: Partner }) {
       title={partner ? `Change the domains at ${partner.name}` : 'Let a partner serve your domains'}
       confirm="Continue"
       operation="partner.add"
+      shown={partner ?? null}
       input={values => ({
         partner: partnerIn(values),
         domains: domainsIn(values),
@@ -269,7 +272,7 @@ function AddButton({ partner }: { readonly partner?: Partner }) {
   )
 }
 
-function TakeButton({ partner: { id, name } }: { readonly partner: Partner }) {
+function TakeButton({ partner: { id, name, copies } }: { readonly partner: Partner }) {
   return (
     <OperationButton
       label="Take newer copies"
@@ -277,6 +280,7 @@ function TakeButton({ partner: { id, name } }: { readonly partner: Partner }) {
       title={`Take what is newer at ${name}`}
       confirm="Continue"
       operation="partner.take"
+      shown={{ copies }}
       input={({ discard }) => ({ partner: id, discard: discard !== undefined })}
       command={({ discard }) => ({
         command: 'partner take',

@@ -13,6 +13,7 @@ export function HomeEdge({ name }: { readonly name: string }) {
       label="Move"
       title="Name another home edge"
       operation="home.set"
+      shown={home.result}
       input={({ edge = '' }) => ({ site: name, edge })}
       command={({ edge }) => ({ command: 'kv home', arguments: [name], options: { edge } })}
       done="The home edge is changed."
@@ -23,7 +24,13 @@ export function HomeEdge({ name }: { readonly name: string }) {
   )
   return (
     <OnChange reload={home.reload}>
-      <ReadCard title="Home edge" note="Data is quickest there." tools={move} of={home} what="home edge">
+      <ReadCard
+        title="Home edge"
+        note="Data is quickest there."
+        tools={home.result && move}
+        of={home}
+        what="home edge"
+      >
         {found => <p>{homeText(name, found)}</p>}
       </ReadCard>
     </OnChange>

@@ -110,6 +110,7 @@ export function Objects({ site }: SiteProps) {
                             title={`Delete ${key}`}
                             isDangerous
                             operation="object.delete"
+                            shown={{ sizeBytes, uploadedAt }}
                             input={() => ({ ...data, bucket, key })}
                             command={() => ({
                               command: 'bucket delete',
@@ -162,6 +163,7 @@ function Upload({ data, bucket }: { readonly data: SiteData; readonly bucket: st
       title="Upload an object"
       isWaiting={chosen === undefined}
       operation="object.put"
+      shown={null}
       input={({ bucket = '', key }) => ({
         ...data,
         bucket,

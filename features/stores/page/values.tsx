@@ -5,7 +5,7 @@ import { sizeText } from '../../../base/bytes.ts'
 import { Check, Copyable, download, Field, submitting } from '../../../dashboard/page/controls/fields.tsx'
 import { Card, Pager, Table } from '../../../dashboard/page/controls/layout.tsx'
 import { OnChange } from '../../../dashboard/page/controls/on-change.tsx'
-import { OperationButton } from '../../../dashboard/page/controls/operation-button.tsx'
+import { OperationButton, useShown } from '../../../dashboard/page/controls/operation-button.tsx'
 import { Empty, Warnings } from '../../../dashboard/page/controls/states.tsx'
 import { timeText } from '../../../dashboard/page/format-text.ts'
 import type { SiteProps } from '../../../dashboard/page/sites/site-state.tsx'
@@ -30,6 +30,7 @@ export function Values({ site: { name } }: SiteProps) {
       title="Add a value"
       confirm="Save"
       operation="value.put"
+      shown={null}
       input={({ key = '', value = '' }) => ({ site: name, key, value })}
       command={({ key = '' }) => ({ command: 'kv put', arguments: [key, name] })}
       done="The value is stored."
@@ -91,7 +92,8 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
                 difference: value === undefined || value === before ? [] : [`~ ${key} gets the text above`],
               })}
               operation="value.put"
-              input={({ value = '', shown }) => ({ site: name, key, value, shown })}
+              shown="inside"
+              input={({ value = '' }) => ({ site: name, key, value })}
               command={() => ({ command: 'kv put', arguments: [key, name] })}
               done="The value is stored."
             >
@@ -103,11 +105,13 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
               title={`Delete ${key}`}
               isDangerous
               operation="value.delete"
+              shown="inside"
               input={() => ({ site: name, key })}
               command={() => ({ command: 'kv delete', arguments: [key, name] })}
               done="The key is deleted."
             >
               <p>Functions and Redis clients lose this value at once. It cannot be restored.</p>
+              <Value name={name} valueKey={key} isReadOnly />
             </OperationButton>
           </td>
         </tr>
@@ -116,23 +120,31 @@ function Keys({ name, keys }: Pick<ListedValues, 'keys'> & { readonly name: stri
   )
 }
 
-function Value({ name, valueKey }: { readonly name: string; readonly valueKey: string }) {
+interface ValueProps {
+  readonly name: string
+  readonly valueKey: string
+  readonly isReadOnly?: boolean
+}
+
+function Value({ name, valueKey, isReadOnly = false }: ValueProps) {
   const value = useOperation('value.get', { site: name, key: valueKey }, { isKept: false })
+  const digest = value.error?.code === 'input/invalid' ? '' : value.result?.digest
+  useShown(digest === undefined ? undefined : { digest })
   return (
     <Read of={value} what="value">
-      {({ text, base64, digest }) => {
+      {({ text, base64 }) => {
         // A text area would drop carriage returns.
         if (text !== null && !text.includes('\r'))
           return (
             <>
               <input type="hidden" name="before" value={text} />
-              <input type="hidden" name="shown" value={digest} />
               <Field
                 label="Value"
                 name="value"
                 rows={10}
                 value={text}
-                hint="It is saved as a string, also in place of a Redis hash."
+                readOnly={isReadOnly}
+                hint={!isReadOnly && 'It is saved as a string, also in place of a Redis hash.'}
               />
             </>
           )
