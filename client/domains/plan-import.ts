@@ -4,6 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
+import { garbledRecords } from '../../resolver/changes/garbled-records.ts'
 import { impliedNames, removeImpliedRecords } from '../../resolver/changes/implied-records.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { isChallengeAlias } from './early-certificates.ts'
@@ -114,7 +115,7 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
 }
 
 /** Plans the import into a domain that is not claimed yet. The names of new sites depend on the claim's token. */
-export function previewImport(
+export async function previewImport(
   imported: ImportedZone,
   choices: Pick<ImportChoices, 'domain' | 'label' | 'proxied' | 'isEdge'>,
 ): Promise<ImportPlan> {
@@ -123,7 +124,9 @@ export function previewImport(
     label: site.label.replace(/\w+$/, '…'),
     isPublished: false,
   })
-  return planImport(imported, { ...choices, token: '', sites: [], ca: undefined, place })
+  const plan = await planImport(imported, { ...choices, token: '', sites: [], ca: undefined, place })
+  const garbled = imported.sets.flatMap(set => garbledRecords(hostOf(set.name, choices.domain), set))
+  return { ...plan, warnings: [...plan.warnings, ...garbled] }
 }
 
 /** Makes those checks of an import that need no network. Faults: input/invalid, dns/drops-mail. */

@@ -5,7 +5,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { addedRecords } from './added-records.ts'
 import { exportWarnings } from './export-zone.ts'
 import { requireMailKept } from './guard-mail.ts'
-import { requireImportable } from './plan-import.ts'
+import { previewImport, requireImportable } from './plan-import.ts'
 import { providerRecords, requireOwnMail } from './provider-records.ts'
 import { notableChanges, readExport } from './read-export.ts'
 import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
@@ -186,10 +186,13 @@ for (const [text, warning] of [
     assert.match(zoneWarnings('example.com', read(text).sets).join(), warning))
 }
 
-test('records that the old provider serves get a warning, and do not stop a move', () => {
+test('records that the old provider serves get a warning, and do not stop a move', async () => {
   const zone = read('@ TXT "v=spf1 mx" "-all"\nhelp CNAME elb.example.net/.\n')
   requireImportable('example.com', zone, {})
-  assert.match(zoneWarnings('example.com', zone.sets).join(), /invalid term "mx-all".*is not a host name/)
+  const choices = { domain: 'example.com', label: undefined, proxied: undefined, isEdge: () => false }
+  const preview = await previewImport(zone, choices)
+  for (const warnings of [zoneWarnings('example.com', zone.sets), preview.warnings])
+    assert.match(warnings.join(), /invalid term "mx-all".*is not a host name/)
 })
 
 test('an ALIAS gets a warning if its target is known to have no address', async () => {
