@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
+import { requireNewRecordsLegible } from '../../resolver/changes/garbled-records.ts'
 import { joinedSets, type RecordSet, typedData } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import {
-  endedServers,
-  requireMailKept,
-  requireNewPoliciesLegible,
-  requireOtherMailKept,
-} from './guard-mail.ts'
+import { hostOf } from './guard-domain.ts'
+import { endedServers, requireMailKept, requireOtherMailKept } from './guard-mail.ts'
 import { mailProblems, movedAliasWarnings } from './zone-warnings.ts'
 
 const domain = 'example.com'
@@ -129,16 +126,13 @@ test('a pasted policy is refused with the name of its odd character, unless the 
     ['_dmarc TXT v=DMARC1;\u202fp=reject', /DMARC record of _dmarc.example.com has a no-break space/],
     ['s._domainkey TXT k=rsa;\u200bp=AAAA', /DKIM record .* \(U\+200B\)/],
   ]
+  const nameIn = (name: string): string => hostOf(name, domain)
   for (const [line, message] of rows) {
     const after = setsOf(line)
-    assert.throws(() => requireNewPoliciesLegible({ domain, before: [], after }), { message })
-    requireNewPoliciesLegible({ domain, before: after, after })
+    assert.throws(() => requireNewRecordsLegible([], after, nameIn), { message })
+    requireNewRecordsLegible(after, after, nameIn)
   }
-  requireNewPoliciesLegible({
-    domain,
-    before: [],
-    after: setsOf('@ TXT caf\u00e9\u00a0v=spf1|@ TXT v=spf1 -all'),
-  })
+  requireNewRecordsLegible([], setsOf('@ TXT caf\u00e9\u00a0v=spf1|@ TXT v=spf1 -all'), nameIn)
 })
 
 test('the mail of another domain counts if its preferred servers are hosts that lose theirs', () => {

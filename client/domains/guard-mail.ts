@@ -5,8 +5,8 @@
 import { Fault, unlessFault } from '../../base/fault.ts'
 import { typedLine } from '../../base/io/shell.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
-import { policyText, requireLegiblePolicies } from '../../resolver/changes/mail-policies.ts'
-import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
+import { policyText } from '../../resolver/changes/mail-policies.ts'
+import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { foldCase, type Name, parseName } from '../../resolver/wire/name.ts'
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { spfHosts } from '../../resolver/zone/spf.ts'
@@ -243,14 +243,5 @@ function requireSendersKept(domain: string, old: ZoneHosts, zone: ZoneHosts, set
         `the SPF record of ${owner} would allow none of its mail servers`,
         `First replace "a" in that record with "ip4:" and "ip6:" for ${hosts.flatMap(replaced).join(', ')}.`,
       )
-  }
-}
-
-/** Checks only the records that `before` lacks, so that a stored zone can still be changed. Fault input/invalid. */
-export function requireNewPoliciesLegible({ domain, before, after }: MailChange): void {
-  const known = new Map(before.map(set => [setKey(set), set.entries]))
-  for (const set of after) {
-    const entries = set.entries.filter(({ data }) => !known.get(setKey(set))?.some(one => one.data === data))
-    requireLegiblePolicies(hostOf(set.name, domain), { ...set, entries })
   }
 }
