@@ -69,12 +69,15 @@ const secretNames = new RegExp(
     '^utc--.*--[0-9a-f]{40}$',
     String.raw`^env\.(local|dev|development|staging|prod|production)$`,
     String.raw`\.(tfstate((\.\d+)?\.backup)?|tfvars(\.json)?)$`,
-    String.raw`^wp-config\.php(~|\.(bak|old|orig|save))?$`,
-    String.raw`^(backup|dump)\.(sql|rdb)$`,
+    String.raw`^wp-config\.(php(\.txt)?|bak|old)$`,
+    String.raw`^(backup|dump)\.(sql|rdb)$|^db\.sqlite3$`,
   ].join('|'),
   'i',
 )
-export const isSecretName = (name: string): boolean => secretNames.test(name)
+/** Editors and people name a copy by an ending. */
+const originalOf = (name: string): string => name.replace(/(~|\.(bak|backup|old|orig|save|swp))$/i, '')
+export const isSecretName = (name: string): boolean =>
+  secretNames.test(name) || secretNames.test(originalOf(name))
 
 /** Such a file may also contain a public certificate, a presentation or data, so its content decides. */
 const mayBePrivateKey = /\.(pem|key|private|asc|json)$|(^|\/)[^./]+$/i
@@ -83,16 +86,17 @@ const keyFileBytesMax = 64 * 1024
 /** Matches PEM and OpenPGP keys, BIND keys, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
-const packedDump = /\.(sql\.(gz|bz2|xz|zst|zip)|(pg)?dump)$/i
+const packedDump = /\.(sql\.((tar\.)?(gz|bz2|xz|zst)|tgz|zip|7z)|(pg)?dump)$/i
 /** Nobody writes a larger file by hand. */
 const handwrittenBytesMax = 1024 * 1024
 const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
 
 /** A schema has no rows, and a page that a crawler has saved as `index.php` has no code. */
-function hasSecretContent({ target, sizeBytes, source }: Candidate): boolean {
+function hasSecretContent({ target: copy, sizeBytes, source }: Candidate): boolean {
+  const target = originalOf(copy)
   const has = (mark: RegExp): boolean => mark.test(fileText(readFileSync(source)))
   if (/\.sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
-  if (/\.php$/i.test(target)) return sizeBytes <= handwrittenBytesMax && has(/<\?php\s/i)
+  if (/\.(php|phtml|inc)$/i.test(target)) return sizeBytes <= handwrittenBytesMax && has(/<\?(php\b|=|\s)/i)
   if (packedDump.test(target)) return true
   return sizeBytes <= keyFileBytesMax && mayBePrivateKey.test(target) && has(privateKeyMark)
 }
@@ -102,15 +106,14 @@ function createSecretCheck(): (candidate: Candidate) => boolean {
   /** Files come folder by folder, so the names of the folders are tested once for all of their files. */
   let last = { folder: '', isSecret: false }
   const isInSecretFolder = (folder: string): boolean => {
-    if (folder !== last.folder)
-      last = { folder, isSecret: folder.split('/').some(name => secretNames.test(name)) }
+    if (folder !== last.folder) last = { folder, isSecret: folder.split('/').some(isSecretName) }
     return last.isSecret
   }
   return candidate => {
     const { path, target, isFolder } = candidate
     const name = nameOf(target)
-    if (secretNames.test(name) || isInSecretFolder(target.slice(0, target.length - name.length))) return true
-    if (path !== target && secretNames.test(nameOf(path))) return true
+    if (isSecretName(name) || isInSecretFolder(target.slice(0, target.length - name.length))) return true
+    if (path !== target && isSecretName(nameOf(path))) return true
     return !isFolder && hasSecretContent(candidate)
   }
 }

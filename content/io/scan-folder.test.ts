@@ -53,6 +53,10 @@ const secrets = [
   'prod.tfvars',
   'wp-config.php',
   'wp-config.php.bak',
+  'wp-config.php.txt',
+  'terraform.tfstate.bak',
+  'db.sqlite3',
+  'site.sql.tar.gz',
   'backup.sql',
   'shop.sql.gz',
   'shop.dump',
@@ -115,12 +119,15 @@ describe('the files of a site', () => {
   test('SQL with rows and PHP code are left out, but a schema and pages about them are not', async () => {
     const withheld = {
       'config.php': '<?php\n$password = "a";',
+      'config.php~': '<?\n$password = "a";',
       'large.sql': '-- a long schema\n'.repeat(70_000),
       'mysql.sql': '-- MySQL dump\r\nINSERT INTO `users` VALUES (1);',
+      'mysql.sql.old': 'INSERT INTO users VALUES (1);',
       'postgres.SQL': 'CREATE TABLE users (id int);\nCOPY public.users (id) FROM stdin;\n1\n',
     }
     const published = {
       'env.js': '',
+      'example.php.txt': '<?php echo 1;',
       'index.php': '<!doctype html>&lt;?php',
       'schema.sql': 'CREATE TABLE users (id int); -- then INSERT INTO it',
       'terraform.tfstate.html': '',

@@ -137,21 +137,26 @@ export async function scanFolder(folder: string, options: SelectionOptions = {})
   for (const path of imported)
     if (path.split('/').some((_, i, names) => isIncluded(names.slice(0, i + 1).join('/'))))
       imported.delete(path)
+  const isMigration = (path: string): boolean => migrations.length > 0 && migrationPath.test(path)
   const entryOf = (path: string): SkippedEntry => ({
     path,
-    reason: migrations.some(file => file.path === path) ? 'migration' : 'imported',
+    reason: isMigration(path) ? 'migration' : 'imported',
   })
+  // A migration that inserts rows looks like a dump.
+  const skipped = scan.skipped.map(entry => (isMigration(entry.path) ? entryOf(entry.path) : entry))
   return {
     ...replaceFiles(whole, path => imported.has(path), []),
-    skipped: [...Array.from(imported, entryOf), ...scan.skipped],
+    skipped: [...Array.from(imported, entryOf), ...skipped],
     sourcesElsewhere: bundle?.sourcesElsewhere ?? [],
   }
 }
 
+const migrationPath = /^migrations\/(.+\.sql|meta\/.+\.json)$/
+
 /** Returns the migrations of a plain folder whose functions have a database, with Drizzle's copies of the schema. */
 async function migrationsOf(scan: FolderScan): Promise<ScannedFile[]> {
   if (!/"databases"\s*:/.test((await textOf(scan, '_functions.json')) ?? '')) return []
-  return [...scan.files.values()].filter(({ path }) => /^migrations\/(.+\.sql|meta\/.+\.json)$/.test(path))
+  return [...scan.files.values()].filter(({ path }) => migrationPath.test(path))
 }
 
 /** Lists the files without bundling functions. Throws the Faults of `scanFolder`. */
