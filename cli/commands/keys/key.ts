@@ -77,7 +77,7 @@ async function termsOf(
   const domains = options.domain.flatMap(text => text.split(','))
   if (allSites && typed.length > 0) throw new Fault('input/invalid', '--all-sites takes no --site')
   const ofProject = allSites || typed.length + domains.length > 0 ? undefined : (await readProject()).name
-  const labels = await Promise.all((ofProject === undefined ? typed : [ofProject]).map(siteLabel))
+  const labels = await Promise.all((ofProject === undefined ? typed : [undefined]).map(siteLabel))
   const usual = [
     ...(allSites || labels.length > 0 || domains.length === 0 ? ['publish'] : []),
     ...(domains.length > 0 ? ['dns'] : []),
