@@ -218,6 +218,8 @@ test('a rule that keeps visitors out covers everything below its path', async t 
     ['/a/x*.php', '/a/x/b.php/c/d', '/a/b.php/x'],
     ['/admin/*', '/admin.json', '/administrator.json'],
     ['/v1.0/v1', '/v1.0/v1.json', '/v1.1/v1.json'],
+    ['/api/v1', '/api/v1.mp4', '/api/v1.1/users'],
+    ['/staff', '/staff.1', '/staff1'],
     ['/:language/staff', '/de/staff.json', '/staff.json'],
     ['/*/staff', '/a/staff.php/mystaff.js', '/a/mystaff.js'],
     ['/*-draft', '/a/b-draft.json', '/a/b-drafts.json'],

@@ -116,10 +116,15 @@ function withoutExtension({ before, star, after }: Pattern, segments: Segments):
   const isType = last?.kind !== 'literal' && end.startsWith('.')
   const extended = isType ? `${end}.html` : `${end}.`
   const first = endsBeforeStar ? before.length - 1 : before.length
-  const hasExtension = (segment: string, i: number): boolean => i >= first && segment.includes(extended)
+  const hasExtension = (segment: string, i: number): boolean =>
+    i >= first && segment.includes(extended) && !isLaterVersion(segment, end)
   if (!segments.some(hasExtension)) return undefined
   return segments.map((one, i) => (hasExtension(one, i) ? one.slice(0, one.indexOf(extended)) + end : one))
 }
+
+/** `v1.1` is no format of `v1`. */
+const isLaterVersion = (segment: string, end: string): boolean =>
+  /\d$/.test(end) && /^(\.\d+)+($|\.)/.test(segment.slice(segment.indexOf(`${end}.`) + end.length))
 
 const folded = (text: string): string => text.normalize('NFC').toLowerCase()
 
