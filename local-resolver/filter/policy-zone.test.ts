@@ -27,6 +27,7 @@ const zones = {
   'without its name': `$TTL 300\n@ ${soa}\n  NS localhost.\n${policies}`,
   'with its name in $ORIGIN': `$ORIGIN rpz.example.\n@ ${soa}\n@ 300 IN NS localhost.\n${policies}`,
   'with $ORIGIN after the SOA record': `@ ${soa}\n$ORIGIN rpz.example.\n${policies}`,
+  'without its name, below a relative $ORIGIN': `@ ${soa}\n$ORIGIN test\n${policies.replaceAll('.test ', ' ')}`,
   'with its name only in the SOA record': `rpz.example. ${soa}\n${policies}`,
   'with absolute names and no name of its own': policies.replaceAll('.test ', '.test. '),
   'indented, with the line ends of Windows': `@ ${soa}\n${policies}`.replace(/(.*)\n/g, '  $1\r\n'),

@@ -103,7 +103,7 @@ export class PolicyZone {
   /** Returns undefined for an owner outside the zone, or if the zone is not known for sure. */
   #listedName(owner: Name): string | undefined {
     const { origin } = this.#reader
-    this.#firstOrigin ??= foldCase(origin)
+    this.#firstOrigin ??= isWithin(origin, unnamed) ? unnamed : foldCase(origin)
     const isNamed = this.#apex !== undefined
     const zones = [this.#apex ?? this.#firstOrigin, unnamed]
     if (!isNamed && origin === unnamed) zones.push(rootName)
