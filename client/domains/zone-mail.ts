@@ -46,11 +46,13 @@ export async function requireMailInZone(
   requireMailKept(change)
   await requireMailOfOthers(zone, before, after)
   if (endedServers(change).size === 0) return
-  // Nobody has asked the edges for a domain that is not delegated to them.
-  const isServed = parent === undefined || !parent.isClear || parent.isDelegated
+  const isServed = parent === undefined || mayBeServed(parent)
   requireServedMailKept(change, isServed ? before : elsewhere)
   if (isServed) requireFormerMailKept(change, history, Date.now())
 }
+
+/** Nobody has asked the edges for a domain that is not delegated to them. */
+const mayBeServed = (parent: Parent): boolean => !parent.isClear || parent.isDelegated
 
 /** Checks an edit against the records that resolvers may still have. Fault dns/drops-mail. */
 export async function requireCachedMailKept(
@@ -59,13 +61,15 @@ export async function requireCachedMailKept(
   draft: Draft,
 ): Promise<void> {
   if (endedServers(change).size === 0) return
-  // A removal is too common to read a large zone for. An excerpt has the last change of the domain's own MX records.
-  if (draft.writes().every(({ after }) => after.length === 0))
-    return requireFormerMailKept(change, draft.log.changes, Date.now())
   const log = await zone.wholeLog()
   if (log !== draft.log) return
-  requireFormerMailKept(change, log.changes, Date.now())
-  if (draft.entriesOf('@', 'MX').length === 0) return
+  try {
+    requireFormerMailKept(change, log.changes, Date.now())
+  } catch (error) {
+    if (mayBeServed(await askParent(zone.answering, log.id))) throw error
+  }
+  const isRemoval = draft.writes().every(({ after }) => after.length === 0)
+  if (isRemoval || draft.entriesOf('@', 'MX').length === 0) return
   requireServedMailKept(change, await mailElsewhere(change.domain, await askParent(zone.answering, log.id)))
 }
 
