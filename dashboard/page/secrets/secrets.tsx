@@ -16,7 +16,7 @@ import { useAccountName, useVisitor } from '../wallet/visitor.tsx'
 const scopes = {
   logs: 'Read the logs',
   statistics: 'Read the traffic',
-  secrets: 'List the names of secrets',
+  secrets: 'List the names of secrets, and choose the trusted edges',
   values: 'Use the stored values',
   purge: 'Purge the cache',
   command: 'Run commands in the application',
