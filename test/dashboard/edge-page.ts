@@ -977,7 +977,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const late = { name: 'key.create', input: { name: 'late', sites: ['shop'], scopes: ['publish'] } }
     assert.match(await (await act(viewer, 'operation', late)).text, /inxtk1_/)
     await owner.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
-    await owner.getByText('What ends with Ben has changed').waitFor()
+    await owner.getByText('What ends with this member has changed').waitFor()
     await owner.getByRole('dialog').getByText('The key late').waitFor()
     const upload = await stalledUpload()
     await owner.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()

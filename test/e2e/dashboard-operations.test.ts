@@ -15,6 +15,7 @@ import { addRecord, removeRecord } from '../../client/domains/change-records.ts'
 import { signerOf } from '../../client/domains/describe-signer.ts'
 import { createDnsKey } from '../../client/domains/dns-key-requests.ts'
 import { importDomain } from '../../client/domains/import-domain.ts'
+import { releaseDomain } from '../../client/domains/release-domains.ts'
 import { listClaims } from '../../client/edges/registry-from-edges.ts'
 import { healthOfSite } from '../../client/health/site-state.ts'
 import { findEdges } from '../../client/io/find-network.ts'
@@ -220,6 +221,7 @@ describe('operations of the dashboard', () => {
         perform('domain.release', { ...other, dropMx: true, shown: { sites: [] } }, dora),
         declined,
       )
+      await assert.rejects(releaseDomain({ ...other, dropMx: true, network, openWallet: async () => dora }))
     }
     assert.equal((await perform('domain.queries', { domain, days: 7 }, dora)).days.length, 7)
     for (const domain of [other.domain, reverseZone])
