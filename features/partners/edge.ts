@@ -20,8 +20,10 @@ export async function openStandby(host: BaseHost, parts: StandbyParts): Promise<
   const feature = await openAtFirstUse(
     host,
     {
-      // The core answers for epochs.
-      routes: Object.values(partnerApi).filter(route => route !== partnerApi.epochs),
+      // The core answers for epochs, and takes the notice of a replacement.
+      routes: Object.values(partnerApi).filter(
+        route => route !== partnerApi.epochs && route !== partnerApi.replaced,
+      ),
       hasWork: () => hasData || partnerships.isUsed || host.damage.list().length > 0,
     },
     async () => {
