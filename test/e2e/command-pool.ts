@@ -4,19 +4,27 @@
 import { inxtPath, type Ran, ran } from '../harness/processes.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
 
-interface Caller {
+export interface Caller {
   readonly cwd: string
   /** The whole environment. */
   readonly env: NodeJS.ProcessEnv
 }
 
-/** A line that a shell would only split at its spaces. */
-const plainCommand = /^inxt ([\w ./:=,@-]+)$/
+/** Returns the arguments of `inxt` if a shell would only split the line at its spaces. */
+export function plainWords(line: string): string[] | undefined {
+  return /^inxt ([\w ./:=,@-]+)$/.exec(line)?.[1]?.trim().split(/ +/)
+}
 
 /** A process serves one environment, so no person gets the keys or connections of another. */
 export class CommandPool implements AsyncDisposable {
   readonly #all: CommandProcess[] = []
   readonly #idle = new Map<string, CommandProcess[]>()
+  readonly #inside: readonly string[]
+
+  /** `inside` is a command prefix, for a namespace or for variables that Node.js reads only at its start. */
+  constructor(inside: readonly string[] = []) {
+    this.#inside = inside
+  }
 
   /** Commands that run at the same time get separate processes. */
   async run(words: readonly string[], { cwd, env }: Caller): Promise<Ran> {
@@ -29,15 +37,15 @@ export class CommandPool implements AsyncDisposable {
 
   /** Runs a line of a shell that has the command `inxt`. Only a plain command runs in the pool. */
   runLine(line: string, { cwd, env }: Caller): Promise<Ran> {
-    const words = plainCommand.exec(line)?.[1]?.trim().split(/ +/)
+    const words = plainWords(line)
     if (words !== undefined) return this.run(words, { cwd, env })
     const variables = Object.entries(env).map(entry => entry.join('='))
     const script = `inxt() { '${process.execPath}' '${inxtPath}' "$@"; }; ${line}`
-    return ran('env', ['-i', ...variables, 'sh', '-c', script], { cwd })
+    return ran('env', [...this.#inside, 'env', '-i', ...variables, 'sh', '-c', script], { cwd })
   }
 
   #start(): CommandProcess {
-    const commands = startCommandProcess()
+    const commands = startCommandProcess(this.#inside)
     this.#all.push(commands)
     return commands
   }

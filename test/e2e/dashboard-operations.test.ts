@@ -55,7 +55,7 @@ import { until } from '../harness/processes.ts'
 import { describeLimitedDashboard } from './limited-dashboard.ts'
 import { describeProtectedHosts } from './protected-hosts.ts'
 import { describeStaleChanges, type TestInput } from './stale-changes.ts'
-import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
+import { startTeamNetwork, type TeamNetwork, withCommandPool } from './team-network.ts'
 import { describeTeamRecords } from './team-records.ts'
 import { describeTeamKeys } from './team-zone-keys.ts'
 
@@ -106,7 +106,7 @@ describe('operations of the dashboard', () => {
   }
 
   before(async () => {
-    team = await startTeamNetwork(1, stack)
+    team = withCommandPool(await startTeamNetwork(1, stack), stack)
     const { data } = team.edges[0]!
     for (const kind of ['CONFIG', 'CACHE']) process.env[`XDG_${kind}_HOME`] = join(team.folder, 'ada')
     network = { ...(await findEdges({ data })), walletFile: devNull }

@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { answers, type Namespace } from '../conformance/namespace.ts'
 import { inxtPath, outputOf, type Ran, until } from '../harness/processes.ts'
+import { type Caller, CommandPool, plainWords } from './command-pool.ts'
 
 /** Short, so that the steps of a move need not wait for hours. */
 export const ttlS = 2
@@ -13,14 +14,28 @@ export class DnsLab {
   /** The signed zone whose key the resolvers trust. */
   readonly #anchor: string
   readonly #keys = new Map<string, string>()
+  #pool: CommandPool | undefined
 
   protected constructor(namespace: Namespace, anchor: string) {
     this.namespace = namespace
     this.#anchor = anchor
   }
 
+  /** From now on, the plain commands of a machine share a process. */
+  poolCommands(stack: AsyncDisposableStack): void {
+    this.#pool = stack.use(new CommandPool(this.namespace.launch.inside))
+  }
+
+  /** Returns the folder and the environment of the commands of a machine. */
+  callerAt(machine = 'first'): Caller {
+    const { folder } = this.namespace
+    return { cwd: folder, env: { ...process.env, XDG_CONFIG_HOME: join(folder, machine) } }
+  }
+
   /** Runs a line of the shell. `machine` names the settings folder of `inxt`. */
   try(line: string, machine = 'first'): Promise<Ran> {
+    const words = plainWords(line)
+    if (this.#pool !== undefined && words !== undefined) return this.#pool.run(words, this.callerAt(machine))
     const inxt = `inxt() { ${process.execPath} ${inxtPath} "$@"; }`
     return this.namespace.run(
       'sh',

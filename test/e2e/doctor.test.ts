@@ -9,6 +9,7 @@ import { labMissing } from '../conformance/tools.ts'
 import { invitationFor } from '../harness/launcher.ts'
 import { stopProcess, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
+import { CommandPool } from './command-pool.ts'
 import { DomainLab, privateRoot } from './domain-lab.ts'
 import { authorityAddress, authorityResolver, authorityUrl, startHttps } from './https-lab.ts'
 
@@ -25,12 +26,14 @@ const skip = labMissing() || toolsMissing('curl', 'pebble', 'openssl', 'nft', 'i
 describe("doctor takes a visitor's way", { skip }, () => {
   const stack = new AsyncDisposableStack()
   let lab: DomainLab
+  /** Its processes trust the lab's authority. */
+  let doctors: CommandPool
   let stopOrigin: () => Promise<unknown>
   let delegations = ''
 
   async function doctor(words: string): Promise<Diagnosis> {
-    const command = `export NODE_EXTRA_CA_CERTS=roots.pem; inxt doctor ${words} --roots ${privateRoot} --json`
-    const { stdout, stderr } = await lab.try(command)
+    const command = `inxt doctor ${words} --roots ${privateRoot} --json`
+    const { stdout, stderr } = await doctors.runLine(command, lab.callerAt())
     return JSON.parse(stdout || assert.fail(stderr))
   }
   const remarksIn = ({ checks }: Diagnosis): string =>
@@ -60,6 +63,9 @@ describe("doctor takes a visitor's way", { skip }, () => {
     ])
     const { namespace } = lab
     const { env } = await startHttps(namespace)
+    const roots = `NODE_EXTRA_CA_CERTS=${join(namespace.folder, 'roots.pem')}`
+    doctors = stack.use(new CommandPool([...namespace.launch.inside, 'env', roots]))
+    lab.poolCommands(stack)
     const server = `http.createServer((_, response) => response.end('origin')).listen(80, '${origin}')`
     const started = await namespace.start('origin', process.execPath, ['-e', server])
     stopOrigin = () => stopProcess(started)

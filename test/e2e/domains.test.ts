@@ -13,6 +13,7 @@ import { labMissing } from '../conformance/tools.ts'
 import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { inxtPath, outputOf, projectRoot, type Ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
+import { CommandPool } from './command-pool.ts'
 
 const [one, two] = labAddresses
 const edge = '127.0.1.1'
@@ -28,7 +29,9 @@ const stack = new AsyncDisposableStack()
 const skip = labMissing() || toolsMissing('curl')
 let namespace: Namespace
 let devnet: Devnet
-const inxt = (...words: string[]): Promise<Ran> => namespace.run(process.execPath, [inxtPath, ...words])
+let pool: CommandPool
+const inxt = (...words: string[]): Promise<Ran> =>
+  pool.run(words, { cwd: namespace.folder, env: process.env })
 /** Adds `text` to the zone of a top-level domain. */
 const delegate = async (zone: string, text: string): Promise<void> => {
   await namespace.file(zone, text)
@@ -40,6 +43,7 @@ const dig = async (...words: string[]): Promise<string> =>
 describe('a custom domain', { skip }, () => {
   before(async () => {
     namespace = await openNamespace([...rootAddresses, ...labAddresses], one, stack)
+    pool = stack.use(new CommandPool(namespace.launch.inside))
     await startNsd(namespace, 'root', rootAddresses, new Map([['.', await namespace.file('root', root)]]))
     const zones = new Map([
       ['lab', await namespace.file('lab', lab(1, ''))],

@@ -3,13 +3,14 @@
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { commit, gitIn, lfsPointer, write } from '../../client/gate/testing-repository.ts'
 import { filesIn } from '../../client/project/output-files.ts'
 import { planPublish, publish, publishPreview } from '../../client/publish/publish-site.ts'
 import { listVersions, promote, rollback } from '../../client/publish/site-versions.ts'
 import { inxtPath, outputOf, ran } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
+import { CommandPool } from './command-pool.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 // These tests play people at their laptops.
@@ -17,6 +18,8 @@ for (const name of ['CI', 'TF_BUILD', 'JENKINS_URL']) delete process.env[name]
 
 describe('the gate', () => {
   const shared = shareDevnet('gate')
+  const pool = new CommandPool()
+  after(() => pool[Symbol.asyncDispose]())
   const stopped = (message: RegExp) => ({ code: 'publish/stopped', message })
   const page = (text: string) => ({ 'index.html': text })
 
@@ -37,13 +40,17 @@ describe('the gate', () => {
   }
 
   function inxt(cwd: string, args: string, meanwhile = '') {
-    const variables = [
-      `PATH=${process.env['PATH']}`,
-      `HOME=${shared.folder}`,
-      `INXT_NETWORK=${shared.data}`,
-      `MEANWHILE=${meanwhile}`,
-    ]
-    return ran('env', ['-i', ...variables, process.execPath, inxtPath, ...args.split(' '), '--yes'], { cwd })
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: shared.folder,
+      INXT_NETWORK: shared.data,
+      MEANWHILE: meanwhile,
+    }
+    const words = [...args.split(' '), '--yes']
+    if (meanwhile === '') return pool.run(words, { cwd, env })
+    // A build writes to the streams of its process, which the pool does not capture.
+    const variables = Object.entries(env).map(entry => entry.join('='))
+    return ran('env', ['-i', ...variables, process.execPath, inxtPath, ...words], { cwd })
   }
 
   test('a private file stops every kind of publication, until it is allowed or live', async () => {

@@ -86,6 +86,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
       [laterResolver, authorityAddress, authorityResolver],
       startHttps,
     )
+    lab.poolCommands(stack)
     await lab.setParent(`${oldDelegation}${await lab.dsOf('example.com')}`)
     await lab.startResolver(resolverAddress)
     await lab.startResolver(authorityResolver)

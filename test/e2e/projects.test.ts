@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { describe, test } from 'node:test'
+import { after, describe, test } from 'node:test'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { prepareFolder } from '../../client/project/folder-request.ts'
 import { Project } from '../../client/project/project.ts'
@@ -15,12 +15,16 @@ import type { DescribedVersion } from '../../client/publish/version-history.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { hostProjects } from '../frameworks/host-projects.ts'
 import { answerText, checkPublished, type Files, writeFiles } from '../frameworks/sample-project.ts'
-import { inxt, inxtPath, ran, until } from '../harness/processes.ts'
+import { inxtPath, ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
+import { CommandPool } from './command-pool.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 describe('projects', { skip: toolsMissing('bwrap') }, () => {
   const shared = shareDevnet('projects')
+  const pool = new CommandPool()
+  after(() => pool[Symbol.asyncDispose]())
+  const inxt = (words: string[], { cwd }: { cwd: string }) => pool.run(words, { cwd, env: process.env })
 
   async function requestFor(name: string, files: Files): Promise<PublishRequest> {
     const folder = join(shared.folder, name)

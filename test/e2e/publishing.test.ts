@@ -4,21 +4,24 @@
 import assert from 'node:assert/strict'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { before, describe, test } from 'node:test'
+import { after, before, describe, test } from 'node:test'
 import type { CheckResult } from '../../client/checks/check-result.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { type Publication, publishFolder } from '../../client/publish/publish.ts'
 import type { SiteVersion } from '../../client/publish/version-history.ts'
 import type { SiteStatistics } from '../../client/usage/site-statistics.ts'
-import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
+import { inxtPath, outputOf, type Ran, until } from '../harness/processes.ts'
 import { fetchSite, loadPage } from '../harness/visitor.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
+import { CommandPool } from './command-pool.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
 describe('publishing', { skip: toolsMissing('curl') }, () => {
   const shared = shareDevnet('publishing')
+  const pool = new CommandPool()
+  after(() => pool[Symbol.asyncDispose]())
   let edges: readonly NetworkEdge[]
 
   before(async () => {
@@ -35,17 +38,16 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
   }
 
   /** A line of a shell, in a folder with the site `mysite`, for a user without earlier settings. */
-  async function run(line: string): Promise<Ran> {
+  function run(line: string): Promise<Ran> {
     const { folder } = shared
-    const values = {
+    const env = {
       PATH: `${folder}/bin:${process.env['PATH']}`,
       HOME: folder,
       INXT_NETWORK: shared.data,
       INXT_PASSPHRASE: 'correct horse battery',
       NO_COLOR: '1',
     }
-    const words = Object.entries(values).map(([name, value]) => `${name}=${value}`)
-    return ran('env', ['-i', ...words, 'sh', '-c', line], { cwd: folder })
+    return pool.runLine(line, { cwd: folder, env })
   }
 
   async function succeed(line: string): Promise<string> {
