@@ -5,7 +5,16 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { features } from '../features/index.ts'
 import { projectFiles } from './changed/changed-files.ts'
@@ -35,13 +44,18 @@ function copyWithout(names: readonly string[]): void {
     const lines = readFileSync(list, 'utf8').split('\n')
     writeFileSync(list, lines.filter(line => !names.some(name => line.includes(`./${name}/`))).join('\n'))
   }
-  run('cp', '-al', join(root, 'node_modules'), '.')
-  // The build writes to its caches, so they must not be links.
-  const cache = 'node_modules/.cache'
-  rmSync(join(copy, cache), { recursive: true, force: true })
-  for (const path of globSync([`${cache}/inxt/*.*`, `${cache}/inxt/contracts`, 'native/*.node'], {
-    cwd: root,
-  }))
+  // The build writes to its caches. A link would change the ctime of the lock file, and so outdate the checkout's build.
+  const packages = readdirSync(join(root, 'node_modules')).filter(
+    name => !/^\.(cache|package-lock)/.test(name),
+  )
+  mkdirSync(join(copy, 'node_modules'))
+  run('cp', '-al', ...packages.map(name => join(root, 'node_modules', name)), 'node_modules')
+  const copied = [
+    'node_modules/.package-lock.json',
+    'node_modules/.cache/inxt/{*.tsbuildinfo,contracts}',
+    'native/*.node',
+  ]
+  for (const path of globSync(copied, { cwd: root }))
     cpSync(join(root, path), join(copy, path), { recursive: true })
 }
 
