@@ -4,13 +4,15 @@
 // Most end-to-end files have a process of their own, and several run at once, because they wait for networks to form.
 
 import { globSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { inLayer } from './feature-layers.ts'
+import longestFirst from './longest-first.json' with { type: 'json' }
 
 export const root = join(import.meta.dirname, '..')
 /** The next run starts with the files that failed in the last one. */
 export const failedFile = join(root, 'node_modules', '.cache', 'inxt', 'failed-tests.json')
 export const cpuTimesFile = join(dirname(failedFile), 'cpu-times.json')
+export const durationsFile = join(dirname(failedFile), 'durations.json')
 
 export type Kind = 'unit' | 'e2e'
 
@@ -32,78 +34,26 @@ const sharing = [
   'static-site-data',
   'ipfs',
 ].map(e2eFile)
-/** The longest files start first, so that no long file runs alone at the end. */
-const longest = [
-  'main-path',
-  'devnet-experiments',
-  'private-network',
-  'soak',
-  'sick-edge',
-  'hosting',
-  'operating',
-  'keys',
-  'zones',
-  'move-domain',
-  'released-backups',
-  'dropped-versions',
-  'doctor',
-  'package',
-  'container',
-  'neighbours',
-  'names-from-pgrid',
-  'trust',
-  'lapse',
-  'rights',
-  'discovery',
-  'access',
-  'overlay',
-  'tls',
-  'chaos',
-  'certificates',
-  'strangers',
-  'domains',
-  'outside',
-  'names',
-  'home-edge',
-  'functions',
-  'networks',
-  'restart',
-  'ens',
-  'tutorial',
-  'dashboard-operations',
-  'store-limits',
-  'backups',
-  'http-cache',
-  'bed',
-  'mutual-secondaries',
-  'library',
-  'acme-renewal',
-  'ipv6',
-  'redis-suite',
-  'resolver',
-  'drain',
-  'serve',
-]
 
 /**
- * The folders of each process, the longest first. The fuzzer is alone: its coverage of all code that is loaded takes
- * three times as long beside other tests.
+ * The folders of each process, the longest first. A file belongs to the last pattern that it matches. The fuzzer is
+ * alone: its coverage of all code that is loaded takes three times as long beside other tests.
  */
 const unitGroups = [
+  /./,
+  /^(resolver|services|features)\//,
   /^registry-contract\//,
   /^(edge|daemon|local-resolver)\//,
-  // Measures the heap, which would shrink meanwhile as the code of earlier tests is freed.
-  /^resolver\/changes\/memory-of-change\./,
-  /^(resolver|services|features)\//,
-  // Needs a process in which no other test has read the settings of an edge.
-  /^client\/server\/own-edge-file\./,
   /^(cli|client|dashboard)\//,
   /^(sim|overlay|content)\//,
   /^test\/fuzz\//,
   // Each of these changes the working directory and the environment of its process.
   /^test\/command-errors\./,
   /^test\/file-limits\./,
-  /./,
+  // Measures the heap, which would shrink meanwhile as the code of earlier tests is freed.
+  /^resolver\/changes\/memory-of-change\./,
+  // Needs a process in which no other test has read the settings of an edge.
+  /^client\/server\/own-edge-file\./,
 ]
 
 function e2eFile(name: string): string {
@@ -124,11 +74,14 @@ export function processesOf(files: readonly string[], kind: Kind): readonly (rea
   const own = files.filter(file => kindOf(file) === kind)
   if (kind === 'e2e') {
     const together = sharing.filter(file => own.includes(file))
-    const alone = own.filter(file => !sharing.includes(file)).map(file => [file])
-    const processes = together.length > 0 ? [together, ...alone] : alone
-    return processes.sort(([a], [b]) => rank(a!) - rank(b!))
+    // No long file must run alone at the end. One that is not listed may be long, so it starts first.
+    const alone = own
+      .filter(file => !sharing.includes(file))
+      .sort((a, b) => longestFirst.indexOf(a) - longestFirst.indexOf(b))
+      .map(file => [file])
+    return together.length > 0 ? [together, ...alone] : alone
   }
-  const groupOf = (file: string): number => unitGroups.findIndex(folders => folders.test(inLayer(file)))
+  const groupOf = (file: string): number => unitGroups.findLastIndex(folders => folders.test(inLayer(file)))
   return Object.values(Object.groupBy(own, groupOf)).map(group => group!)
 }
 
@@ -137,11 +90,6 @@ export function shardOf<Process>(processes: readonly Process[], shard: string): 
   const [, index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(shard)?.map(Number) ?? []
   if (index < 1 || index > count) throw new Error(`--shard ${shard}: expected I/N with I from 1 to N`)
   return processes.filter((_, position) => position % count === index - 1)
-}
-
-function rank(file: string): number {
-  const index = longest.indexOf(basename(file, '.test.ts'))
-  return index < 0 ? longest.length : index
 }
 
 /** Every test file below the given folders or files, relative to the root; all of them without any. */
@@ -162,6 +110,11 @@ export function lastFailed(): readonly string[] {
 /** Returns the CPU time of each file's last run, in milliseconds. */
 export function lastCpuTimes(): Readonly<Record<string, number>> {
   return readResults(cpuTimesFile) ?? {}
+}
+
+/** Returns how long each file's last run took, in milliseconds. */
+export function lastDurations(): Readonly<Record<string, number>> {
+  return readResults(durationsFile) ?? {}
 }
 
 function readResults<Results>(file: string): Results | undefined {

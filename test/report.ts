@@ -33,6 +33,7 @@ export interface Totals {
   readonly failedFiles: readonly string[]
   /** CPU time of each file's tests and of the programs that they started, without that of its imports. */
   readonly cpuMs: Readonly<Record<string, number>>
+  readonly durationsMs: Readonly<Record<string, number>>
 }
 
 export interface Report {
@@ -57,6 +58,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
   const endedFiles = new Set<string>()
   const counts = { passed: 0, failed: 0, skipped: 0 }
   const cpuMs: Record<string, number> = {}
+  const durationsMs: Record<string, number> = {}
 
   const endFile = (process: string): void => {
     const file = current.get(process)
@@ -82,6 +84,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
     const file = fileOf(process, path)
     if (isFile) {
       file.durationMs = details.duration_ms
+      durationsMs[path] = Math.round(details.duration_ms)
       endedFiles.add(path)
     }
     const at = isFile ? path : `${path}:${data.line ?? 0}`
@@ -128,7 +131,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
       const { passed, failed, skipped } = counts
       write(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`)
       const isGood = failed === 0 && failures.files.size === 0 && passed > 0 && !(forbidsSkips && skipped > 0)
-      return { isGood, failedFiles: [...failures.files], cpuMs }
+      return { isGood, failedFiles: [...failures.files], cpuMs, durationsMs }
     },
   }
 }

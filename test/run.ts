@@ -22,11 +22,13 @@ import { changedSince } from './changed/changed-files.ts'
 import { compileBuild, compileCache } from './compile-cache.ts'
 import {
   cpuTimesFile,
+  durationsFile,
   failedFile,
   isSystemTest,
   type Kind,
   kindOf,
   lastCpuTimes,
+  lastDurations,
   processesOf,
   root,
   shardOf,
@@ -132,7 +134,10 @@ async function runGroups(): Promise<number> {
   const totals = await runProcesses(processes, signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
-  if (!values.name) writeFileSync(cpuTimesFile, JSON.stringify({ ...lastCpuTimes(), ...totals.cpuMs }))
+  if (!values.name) {
+    writeFileSync(cpuTimesFile, JSON.stringify({ ...lastCpuTimes(), ...totals.cpuMs }))
+    writeFileSync(durationsFile, JSON.stringify({ ...lastDurations(), ...totals.durationsMs }))
+  }
   if (signal.aborted) console.log(`The run was stopped after ${runMs / 60_000} minutes.`)
   return totals.isGood && !signal.aborted ? 0 : 1
 }
