@@ -44,7 +44,7 @@ function copyWithout(names: readonly string[]): void {
     const lines = readFileSync(list, 'utf8').split('\n')
     writeFileSync(list, lines.filter(line => !names.some(name => line.includes(`./${name}/`))).join('\n'))
   }
-  // The build writes to its caches. A link would change the ctime of the lock file, and so outdate the checkout's build.
+  // The build writes to its caches. A link would change the ctime of the lock file, which outdates the first build.
   const packages = readdirSync(join(root, 'node_modules')).filter(
     name => !/^\.(cache|package-lock)/.test(name),
   )

@@ -26,7 +26,7 @@ const skip = labMissing() || toolsMissing('curl', 'pebble', 'openssl', 'nft', 'i
 describe("doctor takes a visitor's way", { skip }, () => {
   const stack = new AsyncDisposableStack()
   let lab: DomainLab
-  /** Its processes trust the lab's authority. */
+  /** Processes that trust the lab's authority. */
   let doctors: CommandPool
   let stopOrigin: () => Promise<unknown>
   let delegations = ''
