@@ -14,6 +14,8 @@ export interface FunctionRuntime {
   ): Promise<FunctionService>
   /** Runs a small function in the sandbox. Faults: function/*. */
   tryFunction?(settings: Settings): Promise<unknown>
+  /** Parses the functions of a folder, and runs nothing. */
+  findSyntaxError?(folder: string): Promise<string | undefined>
   /** Fault function/unavailable if functions cannot run on this machine. */
   requireSandbox?(): Promise<void>
 }

@@ -1,6 +1,8 @@
 // What the page does with the wallet of its visitor: run an operation, or publish the folder that it has sent.
 // The work is done here, by the same functions as the commands; the wallet in the browser only signs.
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { readRights } from '../../client/access/rights.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
@@ -15,7 +17,9 @@ import { publishFolder } from '../../client/publish/publish.ts'
 import { pageWarnings, requestPages, servingAddresses } from '../../client/publish/request-pages.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
+import type { FunctionRuntime } from '../../services/function-runtime.ts'
 import { type Action, type ActionContext, type Fields, textOf, walletOf } from './action-context.ts'
 import { featureActions } from './feature-routes.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'
@@ -54,6 +58,11 @@ async function warnOfPages(
   request: FolderRequest,
   version: Parameters<typeof requestPages>[1],
 ): Promise<void> {
+  if (existsSync(join(request.folder, optionsFile))) {
+    const { findSyntaxError }: FunctionRuntime = await import('../../features/runtime.ts')
+    const error = await findSyntaxError?.(request.folder)
+    if (error) request.onWarning?.(`The functions cannot run, so their paths answer 500: ${error}`)
+  }
   for (const text of pageWarnings(await requestPages(request, version))) request.onWarning?.(text)
 }
 

@@ -13,6 +13,9 @@ export const tryFunction: Required<FunctionRuntime>['tryFunction'] = async setti
 export const tryFunctions: Required<Trial>['tryFunctions'] = async (...trial) =>
   (await import('./commands/try-functions.ts')).tryFunctions(...trial)
 
+export const findSyntaxError: Required<FunctionRuntime>['findSyntaxError'] = async folder =>
+  (await import('./commands/try-functions.ts')).findSyntaxError(folder)
+
 export async function requireSandbox(): Promise<void> {
   const { openSandbox, openSandboxIfPossible } = await import('./service/io/sandbox.ts')
   await (thisPlatform.hasSandbox ? openSandbox() : openSandboxIfPossible())

@@ -2,13 +2,13 @@
 // not at the first visitor. Prints what the start took, beside the limits of edges.
 
 import { readFile } from 'node:fs/promises'
-import { sizeText } from '../../../base/bytes.ts'
+import { fromUtf8, sizeText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { TriedFolder } from '../../../cli/function-trial.ts'
 import { printNote, printWarning, type Terminal } from '../../../cli/terminal.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
-import { type FolderScan, scanFolder } from '../../../content/io/scan-folder.ts'
+import { type FolderScan, scanFiles, scanFolder } from '../../../content/io/scan-folder.ts'
 import {
   codeLimits,
   loadProgram,
@@ -91,6 +91,21 @@ export async function tryFunctions(
     ],
   )
   terminal.line()
+}
+
+/** Returns why the functions of a folder cannot load, as far as that shows without running them. */
+export async function findSyntaxError(folder: string): Promise<string | undefined> {
+  const { signal } = new AbortController()
+  try {
+    const program = await loadProgram(filesOf(await scanFiles(folder)), stripTypes, '', signal)
+    const scripts = [...(program?.modules ?? [])].filter(([path]) => /\.m?js$/.test(path))
+    if (scripts.length > 0)
+      await stripTypes(new Map(scripts.map(([path, code]) => [path, fromUtf8(code) ?? ''])))
+    return undefined
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return error.message
+  }
 }
 
 /** Returns the fault of a start that a missing secret could explain, and throws any other. */
