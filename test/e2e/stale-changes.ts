@@ -117,7 +117,10 @@ export function describeStaleChanges(suite: () => Suite, perform: Perform): void
         }
         await perform('dns.remove', { ...record, shown: await save({ ttlS: 30 }) })
         const shown = await save({ ttlS: 60 })
-        await save({ ttlS: 90, replaces: true })
+        const present = await save({ ttlS: 90, replaces: true })
+        const edit = { ...record, data: '"other"', insteadOf: record.data, dryRun: true }
+        await assert.rejects(perform('dns.add', { ...edit, edited: shown }), /The record has changed/)
+        await perform('dns.add', { ...edit, edited: present })
         return { ...record, shown }
       },
       async 'member.setRole'() {

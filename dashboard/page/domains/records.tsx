@@ -235,6 +235,7 @@ function RecordButton({ domain, record }: ZoneProps & { readonly record?: DnsRec
     isBackup: backup !== undefined,
     family: family ? (Number(family) as 4 | 6) : undefined,
     insteadOf: record?.data,
+    edited: record,
     replaces: replaces !== undefined,
     dropMx: dropMx !== undefined,
   })

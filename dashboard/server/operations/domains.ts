@@ -14,7 +14,7 @@ import { readDomainQueries } from '../../../client/domains/domain-queries.ts'
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
 import { readRegistrarEntries } from '../../../client/domains/registrar-entries.ts'
 import { releaseDomain } from '../../../client/domains/release-domains.ts'
-import { digestOf } from '../../../client/operations/shown-plan.ts'
+import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { detailDaysMax } from '../../../services/usage/api/usage.ts'
 import { domainReleaseOperations } from './domain-releases.ts'
@@ -40,6 +40,21 @@ const withSites = v.object({ sites: v.array(v.string()) })
 async function findDomain({ domain }: { readonly domain: string }, request: OperationContext['request']) {
   const wanted = requireDomain(domain)
   return (await listDomains(request)).domains.find(one => one.domain === wanted)
+}
+
+const recordSettings = v.object({
+  ttlS: v.number(),
+  ...v.entriesFromList(['weight', 'family'], v.optional(v.number())),
+  ...v.entriesFromList(['check', 'near'], v.optional(v.string())),
+  isBackup: v.optional(v.boolean()),
+})
+
+async function findRecord(
+  { domain, name, type, data }: Readonly<Record<keyof typeof record, string>>,
+  request: OperationContext['request'],
+) {
+  const { records, implied } = await listRecords({ ...request, domain, name })
+  return [...records, ...implied].find(one => one.type === type && one.data === data)
 }
 
 export const domainOperations = {
@@ -96,29 +111,30 @@ export const domainOperations = {
       near: v.optional(text(64)),
       family: v.optional(v.picklist([4, 6])),
       insteadOf: v.optional(data),
+      /** The record `insteadOf` as the form has shown it. */
+      edited: v.optional(recordSettings),
       replaces: flag,
       dropMx: flag,
       dryRun: flag,
     },
     refusal: recordsChanged,
-    async run(input, context, onDifference) {
+    async run({ edited, ...input }, context, onDifference) {
+      const present = edited && (await findRecord({ ...input, data: input.insteadOf ?? '' }, context.request))
+      if (present !== undefined)
+        requireShown(
+          digestOf(edited),
+          v.parse(recordSettings, present),
+          'The record has changed since the page showed it.',
+        )
       const change = input.replaces ? setRecord : addRecord
       return withDigest(await change({ ...input, ...context.request, onDifference }), context)
     },
   }),
   'dns.remove': replacement({
     input: { ...record, dropMx: flag },
-    shown: v.object({
-      ttlS: v.number(),
-      ...v.entriesFromList(['weight', 'family'], v.optional(v.number())),
-      ...v.entriesFromList(['check', 'near'], v.optional(v.string())),
-      isBackup: v.optional(v.boolean()),
-    }),
+    shown: recordSettings,
     what: ({ name, type }) => `The record ${name} ${type}`,
-    async current({ domain, name, type, data }, request) {
-      const { records, implied } = await listRecords({ ...request, domain, name })
-      return [...records, ...implied].find(one => one.type === type && one.data === data)
-    },
+    current: findRecord,
     run: async (input, context) =>
       withWarnings(await removeRecord({ ...input, ...context.request }), context),
   }),
