@@ -57,22 +57,21 @@ export async function answersFor(edges: readonly RegisteredEdge[], domain: strin
   return (await Promise.all(asked)).some(probe => probe?.state === 'served')
 }
 
-/** Returns the addresses of other servers to which the edges' own zone leads the domain, as after an import. */
+/** Returns the addresses of other servers to which the edges' zone leads the domain or its `www`. */
 export async function otherServersOf(edges: readonly RegisteredEdge[], domain: string): Promise<string[]> {
+  const questions = [domain, `www.${domain}`].flatMap(host =>
+    [types.A, types.AAAA].map(type => [host, type] as const),
+  )
   const asked = edges
     .slice(0, askedMax)
     .map(edge =>
-      Promise.all(
-        [types.A, types.AAAA].map(async type => (await queryOf(edge)(domain, type)) ?? Promise.reject()),
-      ),
+      Promise.all(questions.map(async question => (await queryOf(edge)(...question)) ?? Promise.reject())),
     )
   const messages = await Promise.any(asked).catch(() => [])
-  const own = new Set(edges.flatMap(({ addresses }) => addresses))
-  return messages
-    .flatMap(({ answers }) =>
-      answers.flatMap(({ data }) => (data.kind === 'address' ? addressText(data.bytes) : [])),
-    )
-    .filter(address => !own.has(address))
+  const found = messages.flatMap(({ answers }) =>
+    answers.flatMap(({ data }) => (data.kind === 'address' ? addressText(data.bytes) : [])),
+  )
+  return [...new Set(found).difference(new Set(edges.flatMap(({ addresses }) => addresses)))]
 }
 
 /** Returns the addresses of the name servers that send no answer of any kind to this machine, if it can ask. */

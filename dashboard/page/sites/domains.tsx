@@ -110,8 +110,8 @@ function Domain({ domain, name, listed }: DomainProps) {
       <Warnings texts={answer?.securityProblem ? [`${domain} ${answer.securityProblem}`] : []} />
       {isElsewhere && (
         <p>
-          Its records lead to {answer!.otherServers.join(', ')}. To show {name}, replace them with a SITE
-          record.
+          Its records, or those of www, lead to {answer!.otherServers.join(', ')}. To show {name}, replace
+          them with a SITE record.
         </p>
       )}
       {answer && !isActive && <Missing {...answer} />}
