@@ -68,7 +68,7 @@ const secretNames = new RegExp(
     String.raw`\.(p12|pfx|jks|keystore|ppk|kdbx)$`,
     '^utc--.*--[0-9a-f]{40}$',
     String.raw`^env\.(local|dev|development|staging|prod|production)$`,
-    String.raw`\.(tfstate((\.\d+)?\.backup)?|tfvars(\.json)?)$`,
+    String.raw`\.(tfstate((\.\d+)?\.backup|\.json)?|tfvars(\.json)?)$|(^|\.)tfplan$`,
     String.raw`^wp-config\.(php(\.txt)?|bak|old)$`,
     String.raw`^(backup|dump)\.(sql|rdb)$|^db\.sqlite3$`,
   ].join('|'),
@@ -86,7 +86,7 @@ const keyFileBytesMax = 64 * 1024
 /** Matches PEM and OpenPGP keys, BIND keys, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
-const packedDump = /\.(sql\.((tar\.)?(gz|bz2|xz|zst)|tgz|zip|7z)|(pg)?dump)$/i
+const packedDump = /\.(sql\.((tar\.)?(gz|bz2|xz|zst)|tgz|zip|7z)|(pg)?dump(\.gz)?)$/i
 /** Nobody writes a larger file by hand. */
 const handwrittenBytesMax = 1024 * 1024
 const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
@@ -95,8 +95,9 @@ const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
 function hasSecretContent({ target: copy, sizeBytes, source }: Candidate): boolean {
   const target = originalOf(copy)
   const has = (mark: RegExp): boolean => mark.test(fileText(readFileSync(source)))
-  if (/\.sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
-  if (/\.(php|phtml|inc)$/i.test(target)) return sizeBytes <= handwrittenBytesMax && has(/<\?(php\b|=|\s)/i)
+  if (/\.(my|p)?sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
+  if (/\.(php\d?|phtml|inc)$/i.test(target))
+    return sizeBytes <= handwrittenBytesMax && has(/<\?(php\b|=|\s)/i)
   if (packedDump.test(target)) return true
   return sizeBytes <= keyFileBytesMax && mayBePrivateKey.test(target) && has(privateKeyMark)
 }

@@ -55,6 +55,8 @@ const secrets = [
   'wp-config.php.bak',
   'wp-config.php.txt',
   'terraform.tfstate.bak',
+  'tfplan',
+  'prod.dump.gz',
   'db.sqlite3',
   'site.sql.tar.gz',
   'backup.sql',
