@@ -118,7 +118,7 @@ export function describeStaleChanges(suite: () => Suite, perform: Perform): void
         await perform('dns.remove', { ...record, shown: await save({ ttlS: 30 }) })
         const shown = await save({ ttlS: 60 })
         const present = await save({ ttlS: 90, replaces: true })
-        const edit = { ...record, data: '"other"', insteadOf: record.data, dryRun: true }
+        const edit = { ...record, data: '"other"', insteadOf: record.data, dryRun: true as const }
         await assert.rejects(perform('dns.add', { ...edit, edited: shown }), /The record has changed/)
         await perform('dns.add', { ...edit, edited: present })
         return { ...record, shown }
