@@ -10,7 +10,7 @@ import { siteFilesOf } from '../../features/containers/client/application-sites.
 import type { Application } from '../../features/containers/service/application.ts'
 import { until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
-import { startTeamNetwork, withCommandPool } from './team-network.ts'
+import { startTeamNetwork } from './team-network.ts'
 
 const application: Application = {
   version: 3,
@@ -29,8 +29,7 @@ const application: Application = {
 
 test('a rule closes a further ingress only with consent, and until that is protected too', async () => {
   await using stack = new AsyncDisposableStack()
-  const network = await startTeamNetwork(1, stack)
-  const { folder, edges, suffix, invitation, run, json } = withCommandPool(network, stack)
+  const { folder, edges, suffix, invitation, run, json } = await startTeamNetwork(1, stack)
   await json('ada', `network join ${invitation}`)
   const sites = {
     shop: new Map(siteFilesOf('shop')).set(applicationFile, JSON.stringify(application)),
