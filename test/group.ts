@@ -1,11 +1,10 @@
 // A process that runs test files: `node --test test/group.ts FILE …`, started by test/run.ts.
 
 import { readFileSync } from 'node:fs'
-import { flushCompileCache } from 'node:module'
+import { enableCompileCache, flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { stopTracking } from './async-context.ts'
-import { compileCache } from './compile-cache.ts'
-import { kindOf, lastFailed, root } from './groups.ts'
+import { lastFailed, root } from './groups.ts'
 import { endProcesses, enterPrivateNetwork, processesInPrivateNetwork } from './private-network.ts'
 import { cpuPrefix } from './report.ts'
 
@@ -14,6 +13,11 @@ enterPrivateNetwork()
 delete process.env['MALLOC_MMAP_THRESHOLD_']
 
 const { after, before, describe } = await import('node:test')
+
+// Stripping types and compiling takes a quarter of the time, and most of that of the threads and scripts that tests
+// start. `inxt` of this checkout chooses the same folder.
+process.env['NODE_COMPILE_CACHE'] = join(root, 'node_modules', '.cache', 'inxt')
+enableCompileCache()
 
 // The process ends with its last test. Results that the pipe to test/run.ts cannot take at once must not be lost then.
 const { _handle: output } = process.stdout as { _handle?: { setBlocking?: (isBlocking: boolean) => void } }
@@ -36,9 +40,6 @@ function cpuMs(): number {
 
 const files = process.argv.slice(2)
 const filesText = files.length > 2 ? `${files.length} files, from ${files[0]}` : files.join(', ')
-// Edges and commands change V8's flags as they run. They would then replace entries with code that no start accepts.
-if (kindOf(files[0]!) === 'e2e' && process.env['NODE_COMPILE_CACHE'] === compileCache)
-  process.env['NODE_COMPILE_CACHE_READONLY'] = '1'
 const failed = new Set(lastFailed())
 // A suite for each file, so that its hooks run for its own tests only, and what they start ends with the file.
 let loading = files.length

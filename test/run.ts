@@ -19,7 +19,6 @@ import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
 import { affectedTests, readDependents } from './changed/affected.ts'
 import { changedSince } from './changed/changed-files.ts'
-import { compileBuild, compileCache } from './compile-cache.ts'
 import {
   cpuTimesFile,
   durationsFile,
@@ -125,7 +124,6 @@ async function runGroups(): Promise<number> {
   if (files.some(file => kindOf(file) === 'e2e')) {
     // The program as it is installed: an edge starts with three quarters of the CPU time.
     useBuild()
-    compileBuild()
   }
   const processes = shardOf([...processesOf(files, 'unit'), ...processesOf(files, 'e2e')], values.shard)
   // Each cache of a test has large, mostly untouched tables. Without a fixed threshold, glibc comes to take them from
@@ -178,11 +176,6 @@ async function runProcess(files: readonly string[], report: Report, signal: Abor
     // Hundreds of files in one process: a larger young generation saves a sixth of the CPU time. Both cores are
     // busy, so helper threads for it only take time from other tests.
     execArgv: ['--max-semi-space-size=64', '--min-semi-space-size=64', '--single-threaded-gc'],
-    // Long suites measure the memory of edges, so they use the cache that `inxt` of this checkout chooses.
-    env: {
-      ...process.env,
-      NODE_COMPILE_CACHE: files.some(isInLongSuite) ? dirname(compileCache) : compileCache,
-    },
     cwd: root,
     timeout: testMs,
     forceExit: true,

@@ -35,8 +35,6 @@ export function startCommandProcess(inside: readonly string[] = []): CommandProc
   const child = fork(join(import.meta.dirname, 'command-child.ts'), {
     execPath,
     execArgv,
-    // The cache lacks the sources that no test imports.
-    env: { ...process.env, NODE_COMPILE_CACHE_READONLY: undefined },
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   const ended = once(child, 'exit').then(([code]) => {
