@@ -2,7 +2,7 @@
 
 import { matchesParts } from '../../base/text/wildcard.ts'
 import { isWithin, labelsOf, type Name, parentOf } from '../../resolver/wire/name.ts'
-import { type NameRuleKind, NameTable } from './name-table.ts'
+import { type NameRule, type NameRuleKind, NameTable } from './name-table.ts'
 import { combineRewrites, leadsElsewhere, type Rewrite } from './rewrite-rules.ts'
 
 /** Rules of one source. Names are in lower case. */
@@ -42,7 +42,7 @@ type AnyRule =
   | readonly [table: 'rewrites' | 'rewritesBelow', name: Name, rewrite: Rewrite]
 
 export function ruleKey(rule: AnyRule): string {
-  return JSON.stringify('line' in rule ? { ...rule, line: 0 } : rule)
+  return JSON.stringify('line' in rule ? { ...rule, line: 0, isPolicy: undefined } : rule)
 }
 
 export interface Pattern {
@@ -56,6 +56,8 @@ export interface Pattern {
   readonly rewrite: Rewrite | 'all' | undefined
   /** Domains exempt from the rule (`$denyallow`). */
   readonly exceptions: readonly Name[]
+  /** The wildcard of a whole policy zone, which yields to the zone's other policies. */
+  readonly isPolicy?: boolean
   readonly line: number
 }
 
@@ -157,11 +159,12 @@ function decisionOf(
   const rewrites: (RewriteRule & { source: string })[] = []
   for (const rules of layer) {
     const { source } = rules
-    for (const { kind, name: domain, line } of rules.names.match(name))
-      if (!isOff([kind, domain]))
-        take(source, line, kind === 'allowed' || kind === 'allowedBelow', kind.startsWith('blockedAlways'))
+    const named = namedRules(rules, name, isOff)
+    for (const { kind, line } of named)
+      take(source, line, kind.startsWith('allowed'), kind.startsWith('blockedAlways'))
     for (const rule of rewritesOf(rules, name, isOff)) rewrites.push({ ...rule, source })
-    for (const { line, isAllowed, isImportant, rewrite } of matchingPatterns(rules, name, isOff)) {
+    for (const { line, isAllowed, isImportant, isPolicy, rewrite } of matchingPatterns(rules, name, isOff)) {
+      if (isPolicy && named.some(isOfZone)) continue
       if (rewrite === undefined) take(source, line, isAllowed, isImportant)
       else if (!isAllowed && rewrite !== 'all') rewrites.push({ rewrite, line, source })
     }
@@ -177,6 +180,19 @@ function decisionOf(
     rewrites.filter(({ rewrite }) => rewrite.alias !== name && !removed.includes(JSON.stringify(rewrite))),
   )
   return rule === undefined ? best : { ...rule, isBlocked: !leadsElsewhere(rule.rewrite) }
+}
+
+const isOfZone = ({ kind }: NameRule): boolean => kind.includes('ByZone')
+
+/** Of a policy zone, only the closest owner counts, and a wildcard does not cover its parent (RFC 4592 §3.3.1). */
+function namedRules({ names }: BlockedNames, name: Name, isOff: IsOff): readonly NameRule[] {
+  const matching = names.match(name)
+  if (matching.length === 0) return none
+  const applying = matching
+    .filter(rule => !(rule.kind.endsWith('ByZoneBelow') && rule.name === name))
+    .filter(rule => !isOff([rule.kind.replace('ByZone', '') as NameRuleKind, rule.name]))
+  const closest = applying.find(isOfZone)?.name
+  return applying.filter(rule => !isOfZone(rule) || rule.name === closest)
 }
 
 /** Returns the rules for the closest name first. */

@@ -13,8 +13,15 @@ const kinds = [
   'allowedBelow',
   'blockedAlways',
   'blockedAlwaysBelow',
+  'blockedByZone',
+  'allowedByZone',
+  'blockedByZoneBelow',
+  'allowedByZoneBelow',
 ] as const
-/** The kinds that end in `Below` also apply to the names below. No list unblocks `blockedAlways`. */
+/**
+ * The kinds that end in `Below` also match the names below. No list unblocks `blockedAlways`. Those with `ByZone` come
+ * from a response policy zone.
+ */
 export type NameRuleKind = (typeof kinds)[number]
 
 export interface NameRule {

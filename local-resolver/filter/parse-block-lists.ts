@@ -76,6 +76,8 @@ interface Rule {
   readonly isImportant?: boolean
   /** Whether the line disables the rule. */
   readonly isCancelled?: boolean
+  /** Whether it comes from a response policy zone. */
+  readonly isPolicy?: boolean
   readonly exceptions?: readonly Name[] | undefined
   readonly rewrite?: Rewrite | 'all' | undefined
 }
@@ -144,7 +146,7 @@ function applyPolicies(
     if (policy === 'unsupported') continue
     if (policy === 'invalid') return undefined
     const isAllowed = isAllowList || policy.isAllowed
-    const result = applyRule({ names: [policy.name], isAllowed }, line, rules)
+    const result = applyRule({ names: [policy.name], isAllowed, isPolicy: true }, line, rules)
     if (typeof result !== 'number') return result
     names += result
   }
@@ -259,7 +261,7 @@ function isPattern(
 }
 
 function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: BlockedNames): boolean {
-  const { isAllowed = false, isImportant = false, isCancelled, exceptions = [], rewrite } = rule
+  const { isAllowed = false, isImportant = false, isCancelled, isPolicy, exceptions = [], rewrite } = rule
   const isWild = /^\*?\./.test(text)
   const plain = isWild ? text.replace(/^\*?\./, '') : text
   const isBelow = isWild || rule.isBelow === true
@@ -271,7 +273,7 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: B
     const parts = name ? [labelsOf(name).join('.')] : plain.toLowerCase().replace(/\.$/, '').split('*')
     const pattern = { parts, isBelow, isAllowed, isImportant, rewrite, exceptions, line }
     if (isCancelled) rules.cancelled.add(ruleKey(pattern))
-    else rules.patterns.push(pattern)
+    else rules.patterns.push(isPolicy ? { ...pattern, isPolicy } : pattern)
     return true
   }
   if (typeof rewrite === 'object') {
@@ -283,7 +285,8 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: B
     else return false
     return true
   }
-  const effect = isAllowed ? 'allowed' : isImportant ? 'blockedAlways' : 'blocked'
+  const usual = isAllowed ? 'allowed' : isImportant ? 'blockedAlways' : 'blocked'
+  const effect = !isPolicy ? usual : isAllowed ? 'allowedByZone' : 'blockedByZone'
   const kind = isBelow ? (`${effect}Below` as const) : effect
   if (!isCancelled) return rules.names.add(name, kind, line)
   rules.cancelled.add(ruleKey([kind, name]))

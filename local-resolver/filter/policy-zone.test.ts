@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import { createBlockedNames, decide } from './blocked-names.ts'
+import { type BlockedNames, createBlockedNames, decide } from './blocked-names.ts'
+import { decodeList, encodeList } from './compiled-list.ts'
 import { readBlockList } from './parse-block-lists.ts'
 
 const asked = ['ads.test', 'x.ads.test', 'ok.ads.test', 'ns.shop.test', 'shop.test', 'bank.example']
@@ -83,4 +84,49 @@ test('a damaged SOA record loses no policy', () => {
 
 test('only the wildcard of the zone itself blocks every name', () => {
   assert.deepEqual(read(`$ORIGIN rpz.example.\n@ ${soa}\n* CNAME .`).blocked, asked)
+})
+
+/** Returns the rules as a restart takes them from the compiled list. */
+function compiled(text: string, isAllowList = false): BlockedNames {
+  const rules = createBlockedNames('list')
+  const counts = runToEnd(readBlockList(text, rules, { isAllowList }))
+  const { buffer } = Uint8Array.from(Buffer.concat(encodeList({ counts, rules, firstLines: [] }, 'key')))
+  return { ...rules, ...runToEnd(decodeList(buffer, 'key'))!.rules }
+}
+
+function blockedBy(lists: BlockedNames[], own: BlockedNames[] = []): string[] {
+  const names = ['a.test', 'b.a.test', 'c.b.a.test', 'd.a.test']
+  return names.filter(name => decide({ own, lists }, parseName(name))?.isBlocked)
+}
+
+test('the exact name wins, then the closest wildcard, which does not cover its parent', () => {
+  const rows: [lines: string[], blocked: string[]][] = [
+    [['*.a.test CNAME .'], ['b.a.test', 'c.b.a.test', 'd.a.test']],
+    [['*.a.test CNAME rpz-passthru.', 'b.a.test CNAME .'], ['b.a.test']],
+    [['*.a.test CNAME rpz-passthru.', 'a.test CNAME .'], ['a.test']],
+    [['*.a.test CNAME rpz-passthru.', '*.b.a.test CNAME .'], ['c.b.a.test']],
+    [
+      ['*.a.test CNAME .', '*.b.a.test CNAME rpz-passthru.'],
+      ['b.a.test', 'd.a.test'],
+    ],
+    [
+      ['*.a.test CNAME .', 'b.a.test CNAME rpz-passthru.'],
+      ['c.b.a.test', 'd.a.test'],
+    ],
+    [['* CNAME rpz-passthru.', 'b.a.test CNAME .'], ['b.a.test']],
+    [['* CNAME .', '*.a.test CNAME rpz-passthru.'], ['a.test']],
+  ]
+  for (const [lines, blocked] of rows)
+    for (const text of [lines.join('\n'), lines.toReversed().join('\n')])
+      assert.deepEqual(blockedBy([compiled(text)]), blocked, text)
+})
+
+test('a zone overrules no exception of the user, and other lists keep their order', () => {
+  const zone = compiled('b.a.test CNAME .')
+  assert.deepEqual(blockedBy([zone], [compiled('@@||a.test^')]), [])
+  assert.deepEqual(blockedBy([zone], [compiled('b.a.test$badfilter')]), [])
+  assert.deepEqual(blockedBy([zone, compiled('*.a.test', true)]), [])
+  assert.deepEqual(blockedBy([zone, compiled('*.a.test CNAME rpz-passthru.', true)]), [])
+  assert.deepEqual(blockedBy([compiled('@@||a.test^\nb.a.test')]), [])
+  assert.deepEqual(blockedBy([compiled('*.b.a.test')]), ['b.a.test', 'c.b.a.test'])
 })
