@@ -2,12 +2,18 @@
 //
 // The page refuses new ones. Those of the file are only reported, because a refusal at the start would end DNS.
 
-import { isInNetworks, parseIpNetwork } from '../base/ip-address.ts'
+import { isInNetworks, isIpAddress, parseIpNetwork } from '../base/ip-address.ts'
 import { nameText } from '../resolver/wire/name.ts'
 import { hardwareAddressIn } from './hardware-address.ts'
 import { ineffectiveRecords, type LocalNames } from './ineffective-records.ts'
 import { plainAddress } from './plain-address.ts'
-import { forwardRules, parseForwarder, urlHost } from './recursive/parse-forwarders.ts'
+import {
+  type ForwarderServer,
+  forwardRules,
+  networkInPlaceOfDomain,
+  parseForwarder,
+  urlHost,
+} from './recursive/parse-forwarders.ts'
 import type { GivenSettings } from './resolver-settings.ts'
 
 /** What the resolver has made of the settings. */
@@ -53,20 +59,30 @@ function hides(earlier: string, later: string): boolean {
 }
 
 function* ineffectiveForwarders(lines: readonly string[], listening: readonly string[]) {
+  for (const network of lines.flatMap(line => networkInPlaceOfDomain(line) ?? [])) yield notADomain(network)
   for (const { domain, forwarders } of forwardRules(lines)) {
     const text = nameText(domain).slice(0, -1)
-    if (!/^[\w.-]*$/.test(text))
+    if (isIpAddress(text)) yield notADomain(text)
+    if (!/^([\w.-]*|[\d./-]+\.in-addr\.arpa)$/.test(text))
       yield `No name is in the domain "${text}" of a forwarder. Write one domain without an asterisk, as in ` +
         '"corp.example=192.168.1.1", which includes the names below it.'
-    for (const server of forwarders.map(parseForwarder)) {
-      if (server.kind === 'file') continue
-      const address = server.address === 'localhost' ? '127.0.0.1' : plainAddress(server.address)
-      if (
-        listening.some(
-          own => own.replace(/^\w+:\/\/|\/[\w-]*$/g, '') === `${urlHost(address)}:${server.port}`,
-        )
-      )
+    for (const server of forwarders.map(parseForwarder))
+      if (server.kind !== 'file' && listening.some(own => reaches(server, own)))
         yield `The forwarder ${server.label} is this resolver, which would ask itself. Name another server.`
-    }
   }
+}
+
+function notADomain(addresses: string): string {
+  return (
+    `A forwarder is for a domain, and ${addresses} is not one. For the names of the addresses in a network, write ` +
+    'its reverse zone, as in "1.168.192.in-addr.arpa=192.168.1.1" for 192.168.1.0/24.'
+  )
+}
+
+/** The kernel takes the unspecified address for this machine. */
+function reaches({ address, port }: ForwarderServer, listener: string): boolean {
+  const own = listener.replace(/^\w+:\/\/|\/[\w-]*$/g, '')
+  const plain = address === 'localhost' ? '127.0.0.1' : plainAddress(address)
+  if (plain === '0.0.0.0' || plain === '::') return own.endsWith(`:${port}`)
+  return own === `${urlHost(plain)}:${port}`
 }

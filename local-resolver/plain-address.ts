@@ -4,9 +4,15 @@ import { addressText, parseIpNetwork } from '../base/ip-address.ts'
 import { withoutInterface } from '../resolver/io/allowed-clients.ts'
 import { hardwareAddressIn } from './hardware-address.ts'
 
-/** Spells a single IP or hardware address as the kernel does. Returns other text, such as a network, unchanged. */
+/** The prefix of IPv4-mapped addresses (RFC 4291 §2.5.5.2), whose queries count as those of the IPv4 address. */
+const mapped = parseIpNetwork('::ffff:0:0/96')!
+
+/** Spells a single IP or hardware address as the kernel does, and a mapped one as IPv4. Returns other text unchanged. */
 export function plainAddress(text: string): string {
   const network = parseIpNetwork(withoutInterface(text))
   if (network === undefined) return hardwareAddressIn(text) ?? text
-  return network.bits === 8 * network.octets.length ? addressText(network.octets) : text
+  const { octets, bits } = network
+  if (bits >= mapped.bits && mapped.octets.subarray(0, 12).every((octet, i) => octet === octets[i]))
+    return plainAddress(`${addressText(octets.subarray(12))}/${bits - mapped.bits}`)
+  return bits === 8 * octets.length ? addressText(octets) : text
 }

@@ -754,6 +754,7 @@ describe('the local resolver', { concurrency: 6 }, () => {
       [records('*.home.lan CNAME nas.home.lan'), /leads into a loop/],
       [records('a.lan CNAME b.lan', '192.168.77.9 a.lan'), /a.lan has a CNAME beside another record/],
       [{ forward: ['*.corp.example=127.0.0.1:9'] }, /without an asterisk/],
+      [{ forward: ['192.168.1.0/24=127.0.0.1:9'] }, /in-addr.arpa/],
       [{ forward: [own] }, /is this resolver/],
       [{ forward: [`lan=tcp://${own}`] }, /is this resolver/],
     ]
@@ -761,6 +762,11 @@ describe('the local resolver', { concurrency: 6 }, () => {
     assert.equal(await readFile(file, 'utf8'), 'localRecords: [old.lan CNAME old.lan]\n')
     await call('/settings', records('*.home.lan CNAME nas.home.lan', '192.168.77.9 nas.home.lan'))
     assert.equal(await lookUp('nas.home.lan'), '192.168.77.9')
+  })
+
+  test('starts with stored forwarders for addresses, and names them', async t => {
+    const { status } = await open(t, 'forward: ["192.168.1.0/24=router", "192.168.1.1=127.0.0.1:9"]\n')
+    assert.match(status().clientProblems.join(), /192.168.1.0\/24 is not one.*192.168.1.1 is not one/)
   })
 
   test('its test of a forwarder finds a loop, although a rule would answer the probe', async t => {
@@ -773,9 +779,11 @@ describe('the local resolver', { concurrency: 6 }, () => {
     const clients = [
       { name: 'all', addresses: ['fd77::/64'] },
       { name: 'child', addresses: ['FD77:0:0:0:0:0:0:99'], rules: ['games.localhost'] },
+      { name: 'mapped', addresses: ['::ffff:127.0.0.5'], rules: ['games.localhost'] },
     ]
     const { resolve } = await open(t, JSON.stringify({ clients }))
     assert.equal((await resolve('games.localhost', 'fd77::99')).source, 'blocked by rules of child')
+    assert.equal((await resolve('games.localhost', '127.0.0.5')).source, 'blocked by rules of mapped')
   })
 
   test('explains a URL without its scheme, and can end the common pause alone', async t => {

@@ -98,7 +98,7 @@ export class NamePolicy implements Disposable {
     this.#clients = settings.clients.map(client => ({
       client,
       has: networkTest(
-        client.addresses.filter(text => !hardwareAddressIn(text)),
+        client.addresses.filter(text => !hardwareAddressIn(text)).map(plainAddress),
         `the client "${client.name}":`,
       ),
     }))

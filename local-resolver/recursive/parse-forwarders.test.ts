@@ -56,6 +56,9 @@ test('the notations of other resolvers are read', () => {
     '[/lan/]192.0.2.1 192.0.2.2:54': 'lan. udp 192.0.2.1 53, lan. udp 192.0.2.2 54',
     '[/a/b/]https://dns.example/q':
       'a. https dns.example 443 dns.example /q, b. https dns.example 443 dns.example /q',
+    '0/26.2.0.192.in-addr.arpa=192.0.2.1': '0/26.2.0.192.in-addr.arpa. udp 192.0.2.1 53',
+    '192.168.1.0/24=192.0.2.1': '',
+    '192.0.2.1/q?a=b': '. https 192.0.2.1 443 192.0.2.1 /q?a=b',
     '/lan/192.0.2.1': 'lan. udp 192.0.2.1 53',
     'server=/a/b/::1#5335': 'a. udp ::1 5335, b. udp ::1 5335',
     '/#/192.0.2.1': '. udp 192.0.2.1 53',

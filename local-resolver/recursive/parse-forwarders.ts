@@ -52,10 +52,16 @@ const usualLabels = [
   /^(adblock|noads|base|extended|all|unfiltered|sandbox)$/,
 ]
 
-/** Faults: input/invalid, name/invalid. */
+/** Returns the network that a line such as `192.168.1.0/24=192.168.1.1` has in place of a domain. */
+export function networkInPlaceOfDomain(line: string): string | undefined {
+  return /^\s*((?:[\d.]+|[\da-f]*:[\da-f:]*)\/[\d.]+)\s*=/i.exec(line)?.[1]
+}
+
+/** Skips lines for a network, which a stored file may have. Faults: input/invalid, name/invalid. */
 export function forwardRules(lines: readonly string[]): ForwardRule[] {
   const rules = new Map<Name, readonly string[]>()
   for (const line of lines) {
+    if (networkInPlaceOfDomain(line) !== undefined) continue
     const { domains, forwarders } = splitLine(line.trim())
     for (const text of forwarders) parseForwarder(text)
     for (const domain of domains.map(text => foldCase(parseName(text))))
@@ -82,7 +88,8 @@ export function requireNoNewFile(lines: readonly string[], before: readonly stri
 function splitLine(line: string): { domains: string[]; forwarders: string[] } {
   const [, domainList, servers] = /^\[\/(.*?)\/\]\s*(.*)$/.exec(line) ?? dnsmasqParts(line) ?? []
   if (domainList === undefined) {
-    const [, domain = '.', list = line] = /^([^=/:]+)=(.+)$/.exec(line) ?? []
+    // Classless reverse zones have a slash in their names (RFC 2317).
+    const [, domain = '.', list = line] = /^([^=/:]+|\d[\d./-]*\.in-addr\.arpa\.?\s*)=(.+)$/i.exec(line) ?? []
     return { domains: [domain.trim()], forwarders: list.split(',').map(text => text.trim()) }
   }
   const domains = domainList.split('/').map(text => (text === '#' ? '.' : text))
