@@ -1,9 +1,12 @@
 // Reports what a validator would find in a zone file.
 
+import { garbledRecords } from '../../resolver/changes/garbled-records.ts'
+import { setsOfRecords } from '../../resolver/changes/record-sets.ts'
 import { validateZone, type ZoneReport } from '../../resolver/dnssec/validate-zone.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { readZoneFile } from '../../resolver/zone/io/zone-file-with-includes.ts'
 import { diagnosticText } from '../../resolver/zone/parse-zone-file.ts'
+import { hostOf } from '../domains/guard-domain.ts'
 import { nowInS, zoneOf } from '../domains/zone-keys.ts'
 import { serialOf } from './sign-zone-file.ts'
 
@@ -21,11 +24,13 @@ export async function checkZoneFile(request: {
 }): Promise<CheckedZone> {
   const apex = zoneOf(request.zone)
   const { records, warnings } = readZoneFile(request.file, apex)!
+  const domain = nameText(apex).slice(0, -1)
+  const garbled = setsOfRecords(records, apex).flatMap(set => garbledRecords(hostOf(set.name, domain), set))
   return {
     ...validateZone(records, apex, nowInS()),
     zone: nameText(apex),
     serial: serialOf(records),
     records: records.length,
-    warnings: warnings.map(diagnosticText),
+    warnings: [...warnings.map(diagnosticText), ...garbled],
   }
 }

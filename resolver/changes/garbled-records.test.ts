@@ -28,6 +28,15 @@ test('a garbled record is named with its flaw, and refused unless the zone has i
     ['@ TXT "v=spf1 mx" "-all"', /invalid term "mx-all"/],
     ['@ TXT "v=spf1 ip4:2001:db8::1 -all"', /invalid term "ip4:2001:db8::1"/],
     ['_dmarc TXT "\\"v=DMARC1; p=reject\\""', /DMARC record .* a quote/],
+    ['@ TXT "v=spf1 a/99 -all"', /invalid term "a\/99"/],
+    ['@ TXT "v=spf1 mx//129 -all"', /invalid term "mx\/\/129"/],
+    ['s._domainkey TXT "v=DKIM1; p=-----BEGIN PUBLIC KEY-----MIGf"', /invalid tag "p=-----BEGIN/],
+    ['s._domainkey TXT "v=DKIM1; k=rsa p=MIGf"', /lacks the semicolon after its tag "k"/],
+    ['s._domainkey TXT "v=DKIM1; p=MIGf\\\\nMA0G"', /a backslash in its tag "p"/],
+    ['_dmarc TXT "v=DMARC1; p=none rua=mailto:a@example.com"', /lacks the semicolon after its tag "p"/],
+    ['_dmarc TXT "v=DMARC1; p=none; rua=mailto:a@example.com pct=5"', /semicolon after its tag "rua"/],
+    ['_dmarc TXT "v=DMARC1; p=rejct"', /invalid tag "p=rejct"/],
+    ['_dmarc TXT "v=DMARC1; p=reject\\\\; rua=mailto:a@example.com"', /a backslash in its tag "p"/],
     ['_dmarc TXT "v=DMARC1" "p=reject"', /lacks the semicolon/],
     ['s._domainkey TXT "v=DKIM1; p=AAAA\\" \\"BBBB"', /DKIM record .* a quote .* after "v=DKIM1; p=AAAA"/],
   ]
@@ -53,6 +62,11 @@ test('valid records pass', () => {
     '@ TXT "v=spf1 exists:%{i}._ip.%{h}.example.net include:_spf.xn--p1ai exp=why.%{d} ra=abuse"',
     '@ TXT "v=spf1 redirect=_spf.example.net"',
     '@ TXT "v=spf1"',
+    '@ TXT "v=spf1 a/0 a/32//128 mx//0 -all"',
+    '*._domainkey TXT "v=DKIM1; p="',
+    's._domainkey TXT "h=sha1 : sha256; k = ed25519; s=*; t=y:s; x=a b=\\\\; n=k=a p=b; p=a+/ \\009b= =;"',
+    '_dmarc TXT "v=DMARC1;p = Reject ;sp=none;adkim=s;fo=0:d;pct=5;x=a b=c;rua=mailto:a@a.test!1m , mailto:b=c@a.test;"',
+    'a.test._report._dmarc TXT "v=DMARC1"',
   ])
     assert.deepEqual(garbledRecords('', setOf(line)), [], line)
 })

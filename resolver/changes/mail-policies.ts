@@ -16,6 +16,17 @@ const oddCharacters: readonly (readonly [RegExp, string])[] = [
   [/[ \\]/, 'a stray character'],
 ]
 
+/** The values of known tags (RFC 6376 §3.6.1, RFC 7489 §6.4). Receivers ignore other tags. */
+const tagValues: readonly (readonly [kind: string, tag: RegExp, value: RegExp])[] = [
+  ['DKIM', /^p$/, /^[a-z\d+/\s]*(=\s*){0,2}$/i],
+  ['DKIM', /^[hkst]$/, /^[\w\s:*-]*$/],
+  ['DMARC', /^[ns]?p$/i, /^(none|quarantine|reject)$/i],
+  ['DMARC', /^(adkim|aspf)$/i, /^[rs]$/i],
+  ['DMARC', /^(fo|pct|rf|ri)$/i, /^[\w\s:-]*$/],
+  // A URI has no backslash, and a space ends it.
+  ['DMARC', /^ru[af]$/i, /^(?!.*(\\|\s\w+\s*=))/],
+]
+
 /** Receivers join the strings of a record (RFC 7208 §3.3). */
 export function policyText(entry: Entry): string {
   const octets = Buffer.concat((dataOfEntry('TXT', entry) as { strings: readonly Uint8Array[] }).strings)
@@ -49,12 +60,24 @@ function flawOf(kind: string, whole: string): string | undefined {
     const place = odd.index === 0 ? 'at its start' : `after "${text.slice(0, odd.index).slice(-30)}"`
     return `has ${character} (${code}) ${place}`
   }
-  if (kind !== 'SPF')
-    return /^v=(DKIM|DMARC)1\s*[^\s;]/.test(text) ? 'lacks the semicolon after its version' : undefined
+  if (kind !== 'SPF') return tagFlawOf(kind, text)
   if (/^v=spf1[^ ]/i.test(text))
     return 'lacks its spaces: spaces and no-break spaces outside quotes are dropped'
   const term = invalidSpfTerm(text)
   return term && `has the invalid term "${term.slice(0, 80)}" (receivers join its strings without spaces)`
+}
+
+function tagFlawOf(kind: string, text: string): string | undefined {
+  if (/^v=(DKIM|DMARC)1\s*[^\s;]/.test(text)) return 'lacks the semicolon after its version'
+  for (const part of text.split(';').map(one => one.trim())) {
+    const [, tag = '', value = ''] = /^(\w+)\s*=\s*(.*)/.exec(part) ?? []
+    const [, , valid] = tagValues.find(row => row[0] === kind && row[1].test(tag)) ?? []
+    if (valid === undefined || valid.test(value)) continue
+    if (value.includes('\\')) return `has a backslash in its tag "${tag}"`
+    if (/\s[a-z]{1,5}=/.test(value)) return `lacks the semicolon after its tag "${tag}"`
+    return `has the invalid tag "${part.slice(0, 40)}"`
+  }
+  return undefined
 }
 
 /** Receivers accept one policy of each kind (RFC 7208 §4.5, RFC 7489 §6.6.3). Returns the kinds that have several. */

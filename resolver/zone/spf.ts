@@ -7,7 +7,7 @@ const domain = String.raw`([^\s%]*%\S+|([\w-]+\.)+[a-z][a-z\d-]*(?<!-all)\.?)`
 const mechanisms = [
   'all',
   `(include|exists):${domain}`,
-  String.raw`(a|mx)(:${domain})?(/\d+)?(//\d+)?`,
+  String.raw`(a|mx)(:${domain})?(/(3[0-2]|[12]?\d))?(//(12[0-8]|1[01]\d|[1-9]?\d))?`,
   `ptr(:${domain})?`,
 ]
 const termPattern = new RegExp(
