@@ -7,7 +7,7 @@ import { hardwareAddressIn } from './hardware-address.ts'
 /** The prefix of IPv4-mapped addresses (RFC 4291 §2.5.5.2), whose queries count as those of the IPv4 address. */
 const mapped = parseIpNetwork('::ffff:0:0/96')!
 
-/** Spells a single IP or hardware address as the kernel does, and a mapped one as IPv4. Returns other text unchanged. */
+/** Spells a single IP or hardware address as the kernel does, and a mapped one as IPv4. Other text is unchanged. */
 export function plainAddress(text: string): string {
   const network = parseIpNetwork(withoutInterface(text))
   if (network === undefined) return hardwareAddressIn(text) ?? text

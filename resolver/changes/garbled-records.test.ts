@@ -65,7 +65,7 @@ test('valid records pass', () => {
     '@ TXT "v=spf1 a/0 a/32//128 mx//0 -all"',
     '*._domainkey TXT "v=DKIM1; p="',
     's._domainkey TXT "h=sha1 : sha256; k = ed25519; s=*; t=y:s; x=a b=\\\\; n=k=a p=b; p=a+/ \\009b= =;"',
-    '_dmarc TXT "v=DMARC1;p = Reject ;sp=none;adkim=s;fo=0:d;pct=5;x=a b=c;rua=mailto:a@a.test!1m , mailto:b=c@a.test;"',
+    '_dmarc TXT "v=DMARC1;p = Reject ;sp=none;adkim=s;fo=0:d;pct=5;x=a b=;rua=mailto:a@a.test!1m , mailto:b=c@a.test;"',
     'a.test._report._dmarc TXT "v=DMARC1"',
   ])
     assert.deepEqual(garbledRecords('', setOf(line)), [], line)
