@@ -124,7 +124,8 @@ export function describeStaleChanges(suite: () => Suite, perform: Perform): void
         return { ...record, shown }
       },
       async 'member.setRole'() {
-        const { address: member } = await suite().admit('fred')
+        const { invitation } = await perform('member.invite', { role: 'publisher', uses: 1 })
+        const { address: member } = await suite().admit('fred', invitation)
         const shown = (await perform('member.list', {})).members.find(({ name }) => name === 'fred')!
         await perform('member.setRole', { member, role: 'publisher', sites: ['quiet'], shown })
         return { member, role: 'viewer', shown }
