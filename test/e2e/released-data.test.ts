@@ -65,7 +65,8 @@ for (const version of releasesWith('data.tar.gz'))
       const data = join(network.folder, 'edge')
       assert.deepEqual(await readFormatMark(data), {
         version: folderFormat,
-        writtenBy: programVersion().version,
+        // The data of 0.10.0 has the present format, so its mark stays.
+        writtenBy: version === '0.10.0' ? version : programVersion().version,
       })
       assert.match(await readFile(join(data, 'edge.json'), 'utf8'), /"dns.rrl.slip": 3/)
       // Only a conversion writes this file.
