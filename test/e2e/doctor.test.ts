@@ -34,7 +34,9 @@ describe("doctor takes a visitor's way", { skip }, () => {
   async function doctor(words: string): Promise<Diagnosis> {
     const command = `inxt doctor ${words} --roots ${privateRoot} --json`
     const { stdout, stderr } = await doctors.runLine(command, lab.callerAt())
-    return JSON.parse(stdout || assert.fail(stderr))
+    const diagnosis = JSON.parse(stdout || assert.fail(stderr))
+    assert.ok('checks' in diagnosis, stdout)
+    return diagnosis
   }
   const remarksIn = ({ checks }: Diagnosis): string =>
     checks.flatMap(({ state, what }) => (state === 'ok' ? [] : `${state}: ${what}`)).join('\n')
@@ -47,9 +49,17 @@ describe("doctor takes a visitor's way", { skip }, () => {
     assert.match(stdout, expected)
     assert.equal(code, exitCode)
   }
+  function renewProcesses(): void {
+    const { namespace } = lab
+    const roots = `NODE_EXTRA_CA_CERTS=${join(namespace.folder, 'roots.pem')}`
+    doctors = stack.use(new CommandPool([...namespace.launch.inside, 'env', roots]))
+    lab.poolCommands(stack)
+  }
   async function closePort(port: number, protocol = 'tcp'): Promise<AsyncDisposable> {
     const rule = `type filter hook input priority 0; ip daddr ${edge} ${protocol} dport ${port} drop;`
     await lab.type(`nft 'add table inet provider; add chain inet provider input { ${rule} }'`)
+    // A command that a user starts now has no connection from before the rule.
+    renewProcesses()
     return { [Symbol.asyncDispose]: async () => void (await lab.type('nft delete table inet provider')) }
   }
 
@@ -63,9 +73,7 @@ describe("doctor takes a visitor's way", { skip }, () => {
     ])
     const { namespace } = lab
     const { env } = await startHttps(namespace)
-    const roots = `NODE_EXTRA_CA_CERTS=${join(namespace.folder, 'roots.pem')}`
-    doctors = stack.use(new CommandPool([...namespace.launch.inside, 'env', roots]))
-    lab.poolCommands(stack)
+    renewProcesses()
     const server = `http.createServer((_, response) => response.end('origin')).listen(80, '${origin}')`
     const started = await namespace.start('origin', process.execPath, ['-e', server])
     stopOrigin = () => stopProcess(started)
