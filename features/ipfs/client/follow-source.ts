@@ -4,13 +4,11 @@
 // costs no gas, and the site stays online throughout.
 
 import { randomBytes } from 'node:crypto'
-import { Fault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { keepEncrypted } from '../../../client/encryption/keep-encrypted.ts'
 import { registrationWaiter } from '../../../client/publish/await-registration.ts'
 import { awaitEdges, hasReadChange } from '../../../client/publish/confirm-by-dns.ts'
-import { type EdgeState, liveVersion, readStates } from '../../../client/publish/live-version.ts'
+import { type EdgeState, liveVersion } from '../../../client/publish/live-version.ts'
 import { type OwnedName, ownName, pointName } from '../../../client/publish/point-name.ts'
 import {
   openSession,
@@ -25,6 +23,7 @@ import { networkIdOf } from '../../../registry-contract/deployment/contract-addr
 import type { PinNote } from '../../../registry-contract/signed/pin-note.ts'
 import { PinningKey, permitText, pinSource } from '../../../registry-contract/signed/pinning-key.ts'
 import { followingApi } from '../../../services/content/api/following.ts'
+import { awaitVersion } from './await-version.ts'
 
 export interface FollowRequest extends SessionOptions, UndoOptions {
   /** Name without the suffix. */
@@ -41,7 +40,6 @@ export interface Followed {
 
 /** The empty file stands for the later versions, which are not encrypted. */
 const plainVersion = parseCid('bafkqaaa')
-const pollMs = 300
 
 /** Faults: name/*, publish/*, chain/*, net/unreachable. */
 export async function followSource(request: FollowRequest, source: string): Promise<Followed> {
@@ -104,31 +102,4 @@ async function follow(session: Session, name: OwnedName, source: string, note?: 
     hasReadChange(edge, name.label, pointed),
   )
   return { source, root, transaction, edges }
-}
-
-/** Returns when enough edges have the version, and every other one has named its problem. */
-async function awaitVersion(
-  { monitor, copies, deadlineMs }: Session,
-  name: string,
-  source: string,
-): Promise<EdgeState[]> {
-  let progressAt = performance.now()
-  let bytes = monitor.storedBytes()
-  for (; ; await delay(pollMs)) {
-    const states = (await readStates(monitor.live(), name, source)).filter(state => state.source === source)
-    const ready = states.filter(({ isCurrent }) => isCurrent)
-    const failed = states.filter(({ isCurrent, problem }) => !isCurrent && problem !== null)
-    const isSettled = ready.length + failed.length === states.length
-    if (isSettled && ready.length >= copies) return states
-    if (monitor.storedBytes() !== bytes) [progressAt, bytes] = [performance.now(), monitor.storedBytes()]
-    const isIdle = states.every(({ isBusy }) => !isBusy)
-    const isHopeless = isIdle && (isSettled || (ready.length === 0 && failed.length >= copies))
-    if (!isHopeless && performance.now() < progressAt + deadlineMs) continue
-    const problems = [...new Set(failed.map(({ problem }) => problem))].slice(0, 5)
-    const what = `${ready.length} of ${states.length} edges have the version of ${source}`
-    throw new Fault(isHopeless ? 'publish/refused' : 'publish/timeout', [what, ...problems].join('\n'), {
-      meaning: `${name} is unchanged.`,
-      hint: 'Check the source, and that the gateways of the edges reach its content. Then run the command again.',
-    })
-  }
 }
