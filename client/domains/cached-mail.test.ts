@@ -2,7 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { joinedSets, type RecordSet, typedData } from '../../resolver/changes/record-sets.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import { requireFormerMailKept, requireServedMailKept } from './cached-mail.ts'
+import {
+  replacedAfter,
+  requireFormerMailKept,
+  requireServedMailKept,
+  requireSettledMx,
+} from './cached-mail.ts'
+import { parseReplaced, replacedText } from './replaced-records.ts'
 
 const domain = 'example.com'
 const noon = Date.UTC(2030, 0, 1, 12)
@@ -94,4 +100,30 @@ test('one change cannot both move the mail and give its host to a site', () => {
   replace(`${mail}|${server}`, `${mail}|${site}`)()
   const invented = '@ 60 MX 0 _dc-mx|_dc-mx 60 A 192.0.2.1'
   replace(`${invented}|_imaps._tcp 60 SRV 0 0 993 @|${server}`, `${mail}|${site}`)()
+})
+
+test('each version of a zone file carries the replaced MX record until its TTL is over', () => {
+  const moved = `${mail}|${server}`
+  const first = replacedAfter(changeOf(`@ 14400 MX 0 @|${server}|note 60 TXT a`, moved), [], noon)
+  assert.deepEqual(first, [
+    { at: noon, writes: [{ name: '@', type: 'MX', before: [{ ttlS: 14400, data: '0 example.com.' }] }] },
+  ])
+  const unchanged = changeOf(moved, moved)
+  const second = replacedAfter(unchanged, parseReplaced(replacedText(first)), noon + hourMs)
+  assert.equal(replacedText(second), replacedText(first))
+  assert.throws(
+    () => requireFormerMailKept(changeOf(moved, `${mail}|${site}`), second, noon + 2 * hourMs),
+    /until 2030-01-01 16:00 UTC/,
+  )
+  assert.deepEqual(replacedAfter(unchanged, second, noon + 4 * hourMs), [])
+})
+
+test('a log takes over from a zone file only when resolvers have its MX records', () => {
+  const moved = `${mail}|${server}`
+  const move = changeOf(`@ 14400 MX 0 @|${server}`, moved)
+  assert.throws(() => requireSettledMx(move, [], noon), /MX record of example.com differs/)
+  const history = replacedAfter(move, [], noon)
+  const takeOver = (now: number) => requireSettledMx(changeOf(moved, `${moved}|www 60 CNAME @`), history, now)
+  assert.throws(() => takeOver(noon + hourMs), /until 2030-01-01 16:00 UTC/)
+  takeOver(noon + 4 * hourMs)
 })

@@ -2,40 +2,25 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
-import type { Change } from '../../resolver/changes/change.ts'
 import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
 import { spfHosts } from '../../resolver/zone/spf.ts'
 import { hostOf } from './guard-domain.ts'
 import { type MailChange, requireMailKept } from './guard-mail.ts'
+import type { ReplacedRecords } from './replaced-records.ts'
 import { timeText } from './zone-keys.ts'
 
 const minuteMs = 60_000
 
 /** Checks the records that the changes in `history` have replaced. Fault dns/drops-mail. */
-export function requireFormerMailKept(
-  change: MailChange,
-  history: readonly Pick<Change, 'at' | 'writes'>[],
-  now: number,
-): void {
-  const former = history.flatMap(({ at, writes }) =>
-    writes.flatMap(({ name, type, before: entries = [] }) => {
-      const set = { name, type, entries }
-      const untilAt = at + 1000 * ttlOf(set)
-      return untilAt > now ? { set, untilAt } : []
-    }),
-  )
-  const isWanted = leadsToServer(change)
-  const byEnd = Map.groupBy(
-    former.filter(({ set }) => isWanted(set)),
-    ({ untilAt }) => untilAt,
-  )
+export function requireFormerMailKept(change: MailChange, history: ReplacedRecords, now: number): void {
+  const byEnd = Map.groupBy(cachedSets(change, history, now), ({ untilAt }) => untilAt)
   // A resolver may have several of them. The latest end at which the mail breaks is the time to wait for.
   let cached: RecordSet[] = []
   for (const [untilAt, group] of [...byEnd].sort(([a], [b]) => b - a)) {
     cached = cached.concat(group.map(({ set }) => set))
     const harm = harmWith(change, cached)
     if (harm === undefined) continue
-    const time = timeText(60 * Math.ceil(untilAt / minuteMs))
+    const time = minuteAfter(untilAt)
     throw refusal(
       `resolvers may have former records until ${time}. For them, ${harm}`,
       `Repeat this change from ${time} on.`,
@@ -43,14 +28,57 @@ export function requireFormerMailKept(
   }
 }
 
+/** Adds what `change` replaces to `history`, and leaves out what no later check needs. */
+export function replacedAfter(change: MailChange, history: ReplacedRecords, now: number): ReplacedRecords {
+  const writes = replacedSets(change, change.before).map(writeOf)
+  const cached = cachedSets(change, [...history, { at: now, writes }], now)
+  const byTime = Map.groupBy(cached, ({ at }) => at)
+  return Array.from(byTime, ([at, group]) => ({ at, writes: group.map(({ set }) => writeOf(set)) }))
+}
+
+/**
+ * For a change from a published file to the records of a log, which cannot remember what the file had. Fault
+ * dns/drops-mail.
+ */
+export function requireSettledMx(change: MailChange, history: ReplacedRecords, now: number): void {
+  const changed = replacedSets(change, change.before).find(({ type }) => type === 'MX')
+  if (changed !== undefined)
+    throw refusal(
+      `the ${nameOf(change, changed)} differs from that of the published zone file`,
+      'Keep the published record for now, and change it afterwards.',
+    )
+  const cached = cachedSets(change, history, now).filter(({ set }) => set.type === 'MX')
+  if (cached.length === 0) return
+  const time = minuteAfter(Math.max(...cached.map(({ untilAt }) => untilAt)))
+  throw refusal(
+    `resolvers may have the MX records of an earlier zone file until ${time}`,
+    `Repeat this change from ${time} on.`,
+  )
+}
+
+function cachedSets(change: MailChange, history: ReplacedRecords, now: number) {
+  const isWanted = leadsToServer(change)
+  return history.flatMap(({ at, writes }) =>
+    writes.flatMap(({ name, type, before: entries = [] }) => {
+      const set = { name, type, entries }
+      const untilAt = at + 1000 * ttlOf(set)
+      return untilAt > now && isWanted(set) ? { set, at, untilAt } : []
+    }),
+  )
+}
+
+function replacedSets(change: MailChange, served: readonly RecordSet[]): RecordSet[] {
+  const present = new Map(change.after.map(set => [setKey(set), dataOf(set)]))
+  const isWanted = leadsToServer(change)
+  return served.filter(set => isWanted(set) && present.get(setKey(set)) !== dataOf(set))
+}
+
 /**
  * Checks a change that gives a host to a site against `served`, the records that resolvers get until then, from the
  * edges or from the previous provider. Fault dns/drops-mail.
  */
 export function requireServedMailKept(change: MailChange, served: readonly RecordSet[]): void {
-  const present = new Map(change.after.map(set => [setKey(set), dataOf(set)]))
-  const isWanted = leadsToServer(change)
-  const replaced = served.filter(set => isWanted(set) && present.get(setKey(set)) !== dataOf(set))
+  const replaced = replacedSets(change, served)
   if (replaced.length === 0) return
   // Providers invent hosts for mail, which no export has. So a host that only disappears is no reason to refuse.
   const names = new Set(change.after.map(({ name }) => name))
@@ -66,6 +94,8 @@ export function requireServedMailKept(change: MailChange, served: readonly Recor
   )
 }
 
+const minuteAfter = (at: number): string => timeText(60 * Math.ceil(at / minuteMs))
+const writeOf = ({ name, type, entries }: RecordSet) => ({ name, type, before: entries })
 const ttlOf = ({ entries }: RecordSet): number => Math.max(0, ...entries.map(({ ttlS }) => ttlS))
 const dataOf = ({ entries }: RecordSet): string => `${entries.map(({ data }) => data).sort()}`
 const nameOf = ({ domain }: MailChange, { name, type }: RecordSet): string =>

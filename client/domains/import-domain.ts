@@ -56,7 +56,7 @@ import { reviewZone, type ZoneReview } from './review-zone.ts'
 import { scanZone } from './scan-zone.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
 import { sitesByName } from './site-hosts.ts'
-import { requireMailInZone, requireMailOfOthers } from './zone-mail.ts'
+import { requireMailInLog, requireMailOfOthers } from './zone-mail.ts'
 
 export interface ImportRequest extends DomainRequest, SigningChoices {
   /** A zone file, or an export of a provider. Without it, name servers are asked. */
@@ -214,7 +214,7 @@ export async function storeImport(
     requireMailKept({ domain, network: session.network, before: source, after: sets })
     await requireMailOfOthers(session, source, sets)
     const served = await recordsOf(session)
-    await requireMailInZone(session, served, parent, sets)
+    await requireMailInLog(session, served, parent, sets)
     if (served.sets.some(isOwnSet) && !sets.some(isOwnSet))
       throw new Fault('input/invalid', `the import has no records, so ${domain} would lose all of its own`, {
         hint: 'Check that the export is complete.',

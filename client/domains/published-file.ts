@@ -9,12 +9,14 @@ import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { readZoneFiles } from '../edges/edges-of-site.ts'
+import { parseReplaced, type ReplacedRecords } from './replaced-records.ts'
 
 export interface PublishedFile {
   readonly root: string
   /** Zone name without the trailing dot; undefined if the file is unreadable. */
   readonly zone: string | undefined
   readonly sets: readonly RecordSet[]
+  readonly replaced?: ReplacedRecords
   /** Earliest signature expiry, if known. */
   readonly endsAtS?: number
 }
@@ -33,7 +35,9 @@ export async function readPublishedFile(
   root: string,
 ): Promise<PublishedFile> {
   try {
-    return parsePublishedFile(root, (await readZoneFiles(edges, root)).zone)
+    const { zone, replaced } = await readZoneFiles(edges, root)
+    const file = parsePublishedFile(root, zone)
+    return replaced ? { ...file, replaced: parseReplaced(Buffer.from(replaced).toString()) } : file
   } catch (error) {
     if (!isFault(error)) throw error
     return { root, zone: undefined, sets: [] }

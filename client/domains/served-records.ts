@@ -16,13 +16,14 @@ import type { DomainSession } from './domain-session.ts'
 import { keyOctets, keysIn } from './guard-domain.ts'
 import { type PublishedFile, readPublishedFile } from './published-file.ts'
 import type { RemoteZone } from './remote-zone.ts'
+import type { ReplacedRecords } from './replaced-records.ts'
 
 export interface ServedRecords {
   readonly sets: readonly RecordSet[]
   /** Zone file that the edges serve instead of the log's record sets. */
   readonly file: PublishedFile | undefined
-  /** The changes that led to `sets`, as far as the log has them. */
-  readonly history?: ChangeLog['changes']
+  /** The changes that led to `sets`, as far as the log or the file has them. */
+  readonly history?: ReplacedRecords | undefined
 }
 
 /** Returns the zone file that the chain names for a site. Faults: chain/*. */
@@ -46,7 +47,7 @@ export async function servedRecords(
   const root = log?.settings.published
   const found = await (root ? readPublishedFile(edges, root) : onChain())
   const file = (found?.zone ?? domain) === domain ? found : undefined
-  return { sets: file?.sets ?? [], file }
+  return { sets: file?.sets ?? [], file, history: file?.replaced }
 }
 
 export function recordsOf(session: DomainSession): Promise<ServedRecords> {

@@ -13,7 +13,7 @@ import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { askParent, otherServersOf, type Parent } from './ask-parent.ts'
-import { requireFormerMailKept, requireServedMailKept } from './cached-mail.ts'
+import { requireFormerMailKept, requireServedMailKept, requireSettledMx } from './cached-mail.ts'
 import type { DomainSession } from './domain-session.ts'
 import { requireReadable, uncheckedMail } from './guard-domain.ts'
 import { endedServers, type MailChange, requireMailKept, requireOtherMailKept } from './guard-mail.ts'
@@ -49,6 +49,19 @@ export async function requireMailInZone(
   const isServed = parent === undefined || mayBeServed(parent)
   requireServedMailKept(change, isServed ? before : elsewhere)
   if (isServed) requireFormerMailKept(change, history, Date.now())
+}
+
+/** Like `requireMailInZone`, for records that go into the log of the domain. */
+export async function requireMailInLog(
+  zone: ChangingZone,
+  served: ServedRecords,
+  parent: Parent,
+  after: readonly RecordSet[],
+): Promise<void> {
+  await requireMailInZone(zone, served, parent, after)
+  const { sets: before, file, history = [] } = served
+  if (file && mayBeServed(parent))
+    requireSettledMx({ domain: zone.domain, before, after }, history, Date.now())
 }
 
 /** Nobody has asked the edges for a domain that is not delegated to them. */

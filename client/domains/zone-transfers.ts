@@ -25,7 +25,7 @@ import { keyOctets, keysIn, requireStillValid } from './guard-domain.ts'
 import { requireAcceptedKeys } from './known-keys.ts'
 import { newGrant, requireNew } from './new-grant.ts'
 import { recordsOf, servedKeys } from './served-records.ts'
-import { requireMailInZone } from './zone-mail.ts'
+import { requireMailInLog } from './zone-mail.ts'
 
 export interface NameServerRequest extends DomainRequest {
   /** An IP address, with a port unless that is 53. */
@@ -130,7 +130,7 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
     throw new Fault('input/invalid', `the key ${name} may not change all records, as a transfer does`)
   const sets = setsOfRecords(await requestTransfer(server, { apex, key }), apex)
   const parent = await requireValidWith(session, sets)
-  if (!request.dropMx) await requireMailInZone(session, await recordsOf(session), parent, sets)
+  if (!request.dropMx) await requireMailInLog(session, await recordsOf(session), parent, sets)
   const change = await changeZone(session, `follow the primary ${server.address}`, draft => {
     if (added !== undefined) {
       requireNew(draft.log, added.grant)

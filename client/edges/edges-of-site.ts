@@ -22,6 +22,7 @@ import {
 import { openValidated } from '../../resolver/owner-zones/zone-entry.ts'
 import { admittedByZone, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import { canHaveAddresses } from '../../resolver/zone/domain-zone.ts'
+import { replacedFileName } from '../domains/replaced-records.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { trustedKeys } from '../trust/require-trust.ts'
@@ -102,13 +103,16 @@ export function admissionOf(
   )
 }
 
-export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string): Promise<PublishedFiles> {
+export async function readZoneFiles(
+  live: readonly EdgeEndpoint[],
+  root: string,
+): Promise<PublishedFiles & { readonly replaced: Uint8Array | undefined }> {
   using blocks = readBlocksFrom(live)
   const read = (path: string): Promise<Uint8Array | undefined> =>
     readSiteFile(blocks.get, parseCid(root), path, zoneSettings['zones.bytesMax'].default)
   const zone = await read(zoneFileName)
   if (zone === undefined) throw new Fault('content/unsupported', `${root} has no file "${zoneFileName}"`)
-  return { zone, addresses: await read(addressesFileName) }
+  return { zone, addresses: await read(addressesFileName), replaced: await read(replacedFileName) }
 }
 
 /** The addresses in a DNS answer for a site, then some that other clients get: the only one may just have died. */

@@ -1,7 +1,7 @@
 // Publishes a signed zone on every live edge, in the same order as a site: validate it as an edge would, upload it,
 // wait until two edges store all of it, change the chain, query each edge for the SOA.
 
-import { copyFile, mkdtempDisposable } from 'node:fs/promises'
+import { copyFile, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { sizeText } from '../../base/bytes.ts'
@@ -18,6 +18,7 @@ import {
 } from '../../resolver/dnssec/validate-publication.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { requireRight } from '../access/rights.ts'
+import { type ReplacedRecords, replacedFileName, replacedText } from '../domains/replaced-records.ts'
 import { monitorEdges } from '../io/edge-monitor.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import type { Steps } from '../operations/progress.ts'
@@ -32,6 +33,8 @@ export interface ZoneFiles {
   readonly zone: string
   /** File with the presigned addresses, if any. */
   readonly places: string | undefined
+  /** Is published with the files, and has no file on this machine. */
+  readonly replaced?: ReplacedRecords | undefined
 }
 
 export interface ZonePublication {
@@ -126,11 +129,12 @@ export async function openOwner(chain: OpenChain, name: string): Promise<Account
 
 /** Copies the files into a temporary folder, with the names that edges expect, and imports it as blocks. */
 async function withFolder<T>(
-  { zone, places }: ZoneFiles,
+  { zone, places, replaced = [] }: ZoneFiles,
   action: (imported: Imported) => Promise<T>,
 ): Promise<T> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-zone-'))
   await copyFile(zone, join(folder.path, zoneFileName))
   if (places !== undefined) await copyFile(places, join(folder.path, addressesFileName))
+  if (replaced.length > 0) await writeFile(join(folder.path, replacedFileName), replacedText(replaced))
   return await action(await hashFiles(await scanFolder(folder.path)))
 }

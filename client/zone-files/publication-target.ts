@@ -31,6 +31,7 @@ import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { type EdgeRecord, isEdgeRecordName, parseEdgeRecord } from '../../resolver/zone/edge-records.ts'
 import { keysAt, queryAt } from '../delegation/probe-zone.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
+import { replacedAfter } from '../domains/cached-mail.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
 import { hostOf, keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
 import { requireAcceptedKeys } from '../domains/known-keys.ts'
@@ -38,6 +39,7 @@ import { nameServersToEnter } from '../domains/name-servers.ts'
 import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
 import type { PublishedFile } from '../domains/published-file.ts'
 import type { RemoteZone } from '../domains/remote-zone.ts'
+import type { ReplacedRecords } from '../domains/replaced-records.ts'
 import { fileOnChain, keepFileInLog, type ServedRecords, servedRecords } from '../domains/served-records.ts'
 import { requireMailInZone } from '../domains/zone-mail.ts'
 import { zoneWarnings } from '../domains/zone-warnings.ts'
@@ -88,6 +90,18 @@ export class PublicationTarget {
   /** Returns the CID of the zone file that is published now. */
   get root(): string | undefined {
     return this.#served.file?.root
+  }
+
+  /** Returns the former records that the published file carries. */
+  get replaced(): ReplacedRecords | undefined {
+    return this.#served.file?.replaced
+  }
+
+  /** Returns the former records that a version with `records` must carry. */
+  replacedBy(records: readonly ResourceRecord[]): ReplacedRecords {
+    const { sets: before, history = [] } = this.#served
+    const change = { domain: this.#domain, before, after: setsOfRecords(records, this.apex) }
+    return replacedAfter(change, history, Date.now())
   }
 
   /** Lowest serial that edges accept. */

@@ -106,11 +106,11 @@ export async function keepZoneFile(
   const { isUnreadable } = target
   if (isUnreadable) await useOwnCopy(session, request, target)
   const why = request.asIs ? undefined : await reasonToSign(session, request, target)
-  if (!isUnreadable && why === undefined && (await rootOfFiles(filesOf(request))) === target.root)
-    return undefined
+  const files = { ...filesOf(request), replaced: target.replaced }
+  if (!isUnreadable && why === undefined && (await rootOfFiles(files)) === target.root) return undefined
   request.onReason?.(why ?? 'this version is not published')
   const run = () => publish(session, request, target, why !== undefined)
-  return await (isUnreadable && why !== undefined ? restoreOnFailure(filesOf(request), run) : run())
+  return await (isUnreadable && why !== undefined ? restoreOnFailure(files, run) : run())
 }
 
 /** Signing replaces the copy that the next run needs for its comparison. Its date tells whether to sign again. */
@@ -222,7 +222,8 @@ async function publish(
     point,
     isServed: target.isServed,
   }
-  return { ...(await publishZone(files, name, at, steps)), signed }
+  const replaced = target.replacedBy(records)
+  return { ...(await publishZone({ ...files, replaced }, name, at, steps)), signed }
 }
 
 async function openSession(request: ZoneFileRequest): Promise<PublishSession> {

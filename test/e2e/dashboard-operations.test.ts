@@ -525,6 +525,22 @@ describe('operations of the dashboard', () => {
     await publishZoneFile(request)
   })
 
+  test('a zone file keeps its former mail host while resolvers may have the former MX record', async () => {
+    const file = join(team.folder, 'mail.zone')
+    const request = { ...asAda(), site: 'mail', file, keys: join(team.folder, 'keys') }
+    const bare = await readFile(file, 'utf8')
+    const publishWith = async (...lines: string[]) => {
+      await writeFile(file, bare + lines.join('\n'))
+      return publishZoneFile(request)
+    }
+    const [formerHost, newMx] = ['old 60 A 192.0.2.25', '@ 60 MX 10 mail.example.test.']
+    await publishWith(formerHost, '@ 3600 MX 10 old')
+    await publishWith(formerHost, newMx)
+    assert.equal(await keepZoneFile(request), undefined)
+    await publishWith(formerHost, newMx, 'note 60 TXT between')
+    await assert.rejects(publishWith(newMx), { code: 'dns/drops-mail', message: /former records until/ })
+  })
+
   test('scaling publishes the new number, and fails if no machine runs the application', async () => {
     const [edge] = network.edges
     const application: Application = {
