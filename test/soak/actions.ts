@@ -87,6 +87,11 @@ export const actions: Steps = {
     const target = `SESSIONS:${key} ${site.name}`
     return changeState(soak, site, 'session', key, `kv put ${target}`, `kv delete ${target}`)
   }),
+  // The store's engine restarts, and must come back with every value and session.
+  'change an eviction policy': forSite(2, ['app'], (soak, site) => {
+    const policy = soak.pick(['noeviction', 'volatile-lru', 'allkeys-lru'])!
+    return soak.as(soak.memberFor(site), `redis ${site.name} --eviction ${policy} --yes`)
+  }),
   'write a row': forSite(8, ['app'], (soak, site) =>
     writeRow(soak, site, soak.chance(0.3) ? 'a' : soak.unique('row')),
   ),
