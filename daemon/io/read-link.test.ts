@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { readLinkCounters, readTransfers } from './read-link.ts'
+import { readLinkCounters } from './read-link.ts'
 
 const reader = (tables: Readonly<Record<string, string>>) => async (name: string) => tables[name] ?? ''
 
@@ -23,23 +23,4 @@ test('the counters are those of the interface with the default route, or else wi
   assert.deepEqual(await readLinkCounters('192.0.2.7', withoutDefault, interfaces), expected)
   assert.equal(await readLinkCounters('127.0.0.1', withoutDefault, interfaces), undefined)
   assert.equal(await readLinkCounters('192.0.2.7', reader({}), interfaces), undefined)
-})
-
-test('a transfer is a connection to another machine with a send queue', async () => {
-  const row = (remote: string, state: string, queue: string): string =>
-    `   0: 010200C0:01BB ${remote}:C350 ${state} ${queue}:00000000 01:00000014 00000000  1000 0 1234\n`
-  const [ipv6, mapped] = ['B80D0120000000000000000001000000', '0000000000000000FFFF0000']
-  const tcp = [
-    row('076433C6', '01', '00010000'),
-    row('086433C6', '04', '00002000'),
-    row('096433C6', '01', '00000100'),
-    row('00000000', '0A', '00001000'),
-    row('0100007F', '01', '00010000'),
-  ].join('')
-  const tcp6 = [ipv6, `${mapped}0100007F`, `${'0'.repeat(24)}01000000`].map(one => row(one, '01', '00001000'))
-  assert.deepEqual(await readTransfers(reader({ tcp, tcp6: tcp6.join('') })), [
-    { address: '076433C6', port: 'C350', bytes: 65_536 },
-    { address: '086433C6', port: 'C350', bytes: 8192 },
-    { address: ipv6, port: 'C350', bytes: 4096 },
-  ])
 })

@@ -2,7 +2,6 @@
 
 import { readFile, readlink } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
-import type { Transfer } from '../../resolver/selection/link-load.ts'
 
 export interface LinkCounters {
   /** The interface of the default route or, on a machine without one, of the edge's address. */
@@ -38,18 +37,4 @@ export async function readLinkCounters(
 export function readCounterScope(): Promise<string | undefined> {
   const parts = [readFile('/proc/sys/kernel/random/boot_id', 'latin1'), readlink('/proc/self/ns/net')]
   return Promise.all(parts).then(String, () => undefined)
-}
-
-/** The remote address and port, the state ESTABLISHED or FIN_WAIT1, and a send queue of at least 4 KiB. */
-const waiting = / (\w+):(\w{4}) 0[14] (?!00000)(\w{8}):/g
-const loopback = /^(0{16}FFFF0000)?\w{6}7F$|^0{25}10{6}$/
-
-export async function readTransfers(read = readTable): Promise<Transfer[]> {
-  return [...`${await read('tcp')}${await read('tcp6')}`.matchAll(waiting)]
-    .map(([, address, port, bytes]) => ({
-      address: address!,
-      port: port!,
-      bytes: Number.parseInt(bytes!, 16),
-    }))
-    .filter(({ address }) => !loopback.test(address))
 }

@@ -2,22 +2,27 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import type { Overlay } from '../../overlay/overlay.ts'
+import { Shell } from '../../base/io/shell.ts'
 import { LinkLoad, linkSampleMs } from '../../resolver/selection/link-load.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Problems } from '../../services/health/problems.ts'
-import { type LinkCounters, readLinkCounters, readTransfers } from './read-link.ts'
+import type { Network } from '../../services/live-network.ts'
+import { readConnections } from './read-connections.ts'
+import { type LinkCounters, readLinkCounters } from './read-link.ts'
 import type { Allowance } from './watch-allowance.ts'
 
 export function watchLink(
   { log, stack, settings }: EdgeContext,
-  overlay: Pick<Overlay, 'onPing'>,
+  network: Pick<Network, 'overlay' | 'registered'>,
   problems: Problems,
   allowance?: Allowance,
 ): LinkLoad {
   const link = new LinkLoad()
   const address = settings['edge.address']
-  overlay.onPing((peer, rttMs) => link.notePing(peer, rttMs, realClock.now()))
+  const edgeOf = (peer: string) => network.registered().find(edge => edge.peer === peer)
+  network.overlay.onPing((peer, rttMs) => link.notePing(peer, rttMs, realClock.now()))
+  const shell = new Shell(output => new Error(output))
+  stack.defer(() => shell.close())
   let last: (LinkCounters & { readonly at: number }) | undefined
   const sample = async (): Promise<void> => {
     const [before, counters, at] = [last, await readLinkCounters(address), realClock.now()]
@@ -30,7 +35,7 @@ export function watchLink(
       bytesPerS: (1000 * bytes) / (at - before.at),
       lossShare: retransmitted / Math.max(1, retransmitted + last.segments - before.segments),
     }
-    await link.sample(rates, readTransfers, at)
+    await link.sample(rates, peers => readConnections(shell, peers.map(edgeOf)), at)
     problems.set('link', link.problem)
   }
   stack.defer(startInterval(linkSampleMs, sample, err => log.error({ err }, 'measuring the link failed')))

@@ -105,7 +105,7 @@ export async function joinNetwork(
     openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
     loads: network.loads,
     ownLoad: createLoadMeter(context),
-    link: watchLink(context, overlay, health.problems, allowance),
+    link: watchLink(context, network, health.problems, allowance),
     allowance,
   })
   const access = await openSiteAccess(context, chain, network)

@@ -22,6 +22,16 @@ test('an edge has a price only while it has too much traffic', () => {
   assert.equal(capacity.state(50_000).price, undefined)
 })
 
+test('the limit of a full link ends at once if the alarm was false', () => {
+  const capacity = new Capacity(2500)
+  run(capacity, 10, 0.1, 0, 10)
+  capacity.overflow(10_000, 1000)
+  assert.notEqual(capacity.state(10_000).price, undefined)
+  capacity.release()
+  run(capacity, 10, 0.1, 10_000, 1)
+  assert.equal(capacity.state(11_000).price, undefined)
+})
+
 test('the share that an edge can take falls above a load of 80 %', () => {
   for (const [load, share] of [
     [0, 1],

@@ -96,6 +96,12 @@ export class Capacity {
     this.#limit()
   }
 
+  /** Ends the limit of `overflow` after a false alarm. */
+  release(): void {
+    this.#price = undefined
+    this.#load = this.#peak = 0
+  }
+
   state(now: number): EdgeLoad {
     return { load: this.#load, traffic: this.#traffic(now), price: this.#price }
   }

@@ -6,6 +6,8 @@ interface Situation {
   readonly transfers?: readonly Transfer[]
   /** Extra delay of the pings to each other edge. */
   readonly delaysMs?: readonly number[]
+  /** Extra delay of all pings in this process, which the kernel does not see. */
+  readonly lagMs?: number
   readonly bytesPerS?: number
   readonly lossShare?: number
 }
@@ -20,15 +22,16 @@ async function idleLink(peerCount = 2) {
   const link = new LinkLoad()
   let [now, listCount] = [0, 0]
   const run = async (seconds: number, situation: Situation): Promise<void> => {
-    const { transfers = [], delaysMs = [], bytesPerS = 1e6, lossShare = 0 } = situation
-    const list = async () => {
+    const { transfers = [], delaysMs = [], lagMs = 0, bytesPerS = 1e6, lossShare = 0 } = situation
+    const rttMs = (peer: number): number => 100 * (1 + peer) + (delaysMs[peer] ?? 0)
+    const list = async (peers: readonly string[]) => {
       listCount++
-      return transfers
+      return { transfers, roundTripsMs: peers.map(peer => [rttMs(Number(peer))]) }
     }
     for (let second = 0; second < seconds; second++) {
       now += 1000
       const peer = second % peerCount
-      link.notePing(`${peer}`, 100 * (1 + peer) + (delaysMs[peer] ?? 0), now)
+      link.notePing(`${peer}`, rttMs(peer) + lagMs, now)
       if (now % linkSampleMs === 0) await link.sample({ bytesPerS, lossShare }, list, now)
     }
   }
@@ -42,6 +45,13 @@ for (const [name, isFull, situation, peerCount] of [
   ['a crowd with losses, in a network of two edges', true, { ...crowd, lossShare: 0.03 }, 1],
   ['the full link of the only other edge', false, crowd, 1],
   ['the full link of one of two other edges', false, { ...crowd, delaysMs: [80, 0], lossShare: 0.03 }],
+  ['a crowd at an edge that lacks CPU time', false, { transfers: crowd.transfers, lagMs: 80 }],
+  ['a crowd that delays all pings of such an edge', true, { ...crowd, lagMs: 80 }],
+  [
+    'slow readers, while the whole machine pauses',
+    false,
+    { ...crowd, transfers: transfersOf(40, 20).map(one => ({ ...one, waitsForReceiver: true })) },
+  ],
   ['many slow visitors', false, { transfers: transfersOf(200, 100), lossShare: 0.03 }],
   ['two visitors who lose many packets', false, { transfers: transfersOf(80, 2), lossShare: 0.3 }],
   [
@@ -104,7 +114,7 @@ for (const [name, situation, peerCount] of [
       await run(20, { ...situation, bytesPerS: 400_000 })
       assert.equal(link.isFull, false)
     }
-    assert.ok(link.load < 0.5, `${link.load}`)
+    assert.deepEqual([link.load, link.problem, link.refutations], [0, undefined, 1])
     await run(20, { ...situation, delaysMs: [160, 160] })
     assert.equal(link.isFull, true)
   })

@@ -86,14 +86,16 @@ async function visit({ perS, resolvers, seconds, leads = [] }: Crowd) {
     for (const download of downloads)
       if (second - download.second >= patienceS) rows[download.second]!.failed++
     downloads = downloads.filter(download => second - download.second < patienceS)
-    link.notePing(peers[1 + (second % 2)]!, downloads.length > 0 && second > 1 ? 250 : 160, clock.now())
+    const rttMs = downloads.length > 0 && second > 1 ? 250 : 160
+    link.notePing(peers[1 + (second % 2)]!, rttMs, clock.now())
     if (second % 5 === 4) {
       const transfers = downloads.map(({ port }) => ({
         address: `${Number(port) % 20}`,
         port,
         bytes: 50_000,
       }))
-      await link.sample({ bytesPerS: 100_000 * sent, lossShare: 0 }, async () => transfers, clock.now())
+      const read = async (asked: readonly string[]) => ({ transfers, roundTripsMs: asked.map(() => [rttMs]) })
+      await link.sample({ bytesPerS: 100_000 * sent, lossShare: 0 }, read, clock.now())
       sent = 0
     }
     await clock.advance(1000)

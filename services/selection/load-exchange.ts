@@ -36,7 +36,7 @@ export interface LoadExchange {
   loadOf(peer: PeerId): EdgeLoad | undefined
 }
 
-export type OwnLink = Pick<LinkLoad, 'load' | 'isFull'>
+export type OwnLink = Pick<LinkLoad, 'load' | 'isFull' | 'refutations'>
 
 interface ExchangeOptions<Client> {
   readonly self: PeerId
@@ -70,8 +70,11 @@ export function startLoadExchange<Client>(
   const roundS = Math.max(roundMinS, settings['dns.addressTtlS'])
   const reportLifeMs = reportRounds * 1000 * roundS
   const capacity = new Capacity(reportLifeMs)
+  let refutations = 0
   let penaltyMs = 0
   const ownState = (): EdgeLoad => {
+    if (link && link.refutations > refutations) capacity.release()
+    refutations = link?.refutations ?? 0
     // Downloads fail on a full link, so the others need not wait for the end of this edge's round.
     if (link?.isFull) capacity.overflow(clock.now(), 1000 * roundS)
     return withLead(capacity.state(clock.now()), options.allowance?.lead ?? 0, [...loads.values()])
