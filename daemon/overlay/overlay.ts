@@ -40,7 +40,14 @@ export async function openOverlay(
   const identity = await openIdentity(join(folder, 'identity.pem'))
   const verify = createVerify()
   let members = (): readonly Member[] => []
-  const channel = createChannel(context, registry, isPrivate, () => members())
+  let rttMs = (_: PeerId): number | undefined => undefined
+  const channel = createChannel(
+    context,
+    registry,
+    isPrivate,
+    () => members(),
+    peer => rttMs(peer),
+  )
   const listenHost = overlayListenAddress(settings)
   const host = await openHost({
     identity,
@@ -58,6 +65,7 @@ export async function openOverlay(
     if (!channel.routes.broken().has(peer)) channel.routes.doubt(peer)
   })
   members = () => gossip.membership.live()
+  rttMs = gossip.rttMs
   const admitted = memoize(
     () => (requiresKeys() ? registry.edges() : undefined),
     edges => edges && new Set(edges.map(edge => withPeer(edge).peer)),
@@ -115,6 +123,7 @@ function createChannel(
   registry: Pick<Registry, 'edges'>,
   isPrivate: boolean,
   members: () => readonly Member[],
+  rttMs: Overlay['rttMs'],
 ): PeerChannel {
   const addresses = memoize(
     () => registry.edges(),
@@ -123,6 +132,7 @@ function createChannel(
   )
   const channel: PeerChannel = new PeerChannel({
     isPrivate,
+    rttMs,
     livePeers: () => members().flatMap(({ id, host }) => (addresses().get(id)?.host === host ? id : [])),
     addressOf: peer => addresses().get(peer),
     onRoute(peer, isRelayed) {

@@ -20,7 +20,7 @@ import { type ChannelMessage, faultIn, readMessage, writeMessage } from './chann
 import { type ChannelStream, overdueMs } from './channel-stream.ts'
 import { relayOf } from './circuits.ts'
 import type { OverlayPort } from './overlay-port.ts'
-import { hostOf, openingMs, PeerRoutes, type RouteOptions } from './peer-routes.ts'
+import { hostOf, PeerRoutes, type RouteOptions } from './peer-routes.ts'
 import { SpillingStream } from './spilling-stream.ts'
 import { Spills } from './spills.ts'
 import { channelProtocol, proposal, replyBytesMax, replyIn } from './stream-opening.ts'
@@ -125,7 +125,7 @@ export class PeerChannel {
 
   /** Opens a stream to a service of an edge. Faults: net/unreachable, and those with which the service refuses. */
   connect(peer: PeerId, service: string, subject = '', options: StreamOptions = {}): Promise<ChannelStream> {
-    const signal = AbortSignal.timeout(options.timeoutMs ?? openingMs)
+    const signal = AbortSignal.timeout(options.timeoutMs ?? this.#routes!.openingMs(peer))
     return this.#open(peer, utf8(`${service} ${subject}`), options, signal)
   }
 
@@ -194,7 +194,7 @@ export class PeerChannel {
 
   /** Resolves if `peer` is a registered edge whose key answers at its registered address. Fault net/unreachable. */
   async verify(peer: PeerId): Promise<void> {
-    await this.#connectionTo(peer, AbortSignal.timeout(openingMs))
+    await this.#connectionTo(peer, AbortSignal.timeout(this.#routes!.openingMs(peer)))
   }
 
   async #connectionTo(peer: PeerId, signal: AbortSignal): Promise<Connection> {
@@ -217,7 +217,7 @@ export class PeerChannel {
   }
 
   async #accept(stream: ChannelStream, from: Caller): Promise<void> {
-    stream.setTimeout(openingMs, () => stream.destroy())
+    stream.setTimeout(this.#routes!.openingMs(from.peer), () => stream.destroy())
     const isAllowed = this.#admit(stream, from)
     const opening = isAllowed && (await readMessage(stream, openingBytesMax).catch(() => undefined))
     if (!opening) return void stream.destroy()

@@ -39,6 +39,11 @@ class Route {
     for (const socket of this.#sockets) socket.unpipe().pause()
   }
 
+  /** Loses all handshakes but the next. */
+  thinOut(): void {
+    this.#server.once('connection', () => this.refuse())
+  }
+
   refuse(): void {
     this.#server.close()
   }
@@ -113,6 +118,20 @@ test('requests go through a third edge while the route is broken, and return wit
   await relays[0]!.host.close()
   await requests.ask(b.peer, utf8('without the relay'))
   assert.deepEqual(received, ['before', 'relayed', 'slow', 'direct', 'without the relay'])
+})
+
+test('a route is left although a handshake succeeds, and is used again when all do', async () => {
+  await using edges = new TestEdges()
+  const { a, b, each } = await openNetwork(edges, { isPrivate: true })
+  await echo(a, b)
+  await each(route => [route.stall(), route.thinOut()])
+  a.channel.routes.doubt(b.peer)
+  await eventually('the check is over', () => a.channel.routes.broken().has(b.peer))
+  assert.equal(await echo(a, b), 'hello')
+  await each(route => route.refuse())
+  await each(route => route.open())
+  await eventually('the route has returned', () => a.channel.routes.broken().size === 0)
+  assert.equal(await echo(a, b), 'hello')
 })
 
 test('the relay reads nothing, and another one takes over when it stops', async () => {

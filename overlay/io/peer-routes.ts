@@ -2,23 +2,23 @@
 //
 // A late answer only starts a check. The route is broken if the edge answers through a relay, but neither on its
 // connections nor to a series of new TCP handshakes. The kernel answers those also for a slow or frozen process, and
-// packet loss rarely takes them all. See docs/design/membership.md.
+// packet loss rarely takes them all. It is lossy if many of them are lost, while a circuit loses little. See
+// docs/design/membership.md.
 
-import { once } from 'node:events'
-import { connect } from 'node:net'
 import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { within } from '../../base/concurrency/within.ts'
-import { delay, realClock } from '../../base/io/clock.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { shuffle } from '../../base/random.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
 import { type CircuitOptions, Circuits, relayOf } from './circuits.ts'
+import { knock, ping, pingOften, type Series } from './route-probes.ts'
 import { channelProtocol } from './stream-opening.ts'
 
 export interface RouteOptions {
@@ -26,6 +26,7 @@ export interface RouteOptions {
   readonly addressOf: (peer: PeerId) => Address | undefined
   /** Returns the other edges that gossip finds alive at their registered addresses. */
   readonly livePeers: () => readonly PeerId[]
+  readonly rttMs?: (peer: PeerId) => number | undefined
   /** Whether the team has admitted every edge. Otherwise, relays are limited and not believed. */
   readonly isPrivate: boolean
   /** Called when the route to an edge has broken, and when it is no longer relayed. */
@@ -33,9 +34,10 @@ export interface RouteOptions {
   readonly onBug: (error: unknown) => void
 }
 
-/** A new connection and the proof of both addresses take about ten round trips. */
-export const openingMs = 4000
-const knocks = { count: 16, everyMs: 200 }
+/** A new connection and the proof of both addresses take about ten round trips, and a lost packet takes more. */
+const opening = { roundTrips: 20, msMin: 4000, msMax: 16_000 }
+/** Handshakes without a loss that end the check of a route in use. One that was lossy must pass all. */
+const cleanKnocks = 6
 /** Silence after which relays are tried. A circuit gets longer, because it may queue behind others. */
 const silenceMs = { direct: 1500, relayed: 5000 }
 /** Further silence after which connections close without a circuit. After an outage, TCP retransmits too late. */
@@ -51,6 +53,7 @@ const openBytesPerSMax = 2 * 1024 * 1024
 
 export const hostOf = ({ remoteAddr }: Connection): string => remoteAddr.getComponents()[0]?.value ?? ''
 const isDirect = (connection: Connection): boolean => relayOf(connection) === undefined
+const first = <T>(attempts: Promise<T>[]) => Promise.any(attempts).catch(() => undefined)
 
 export class PeerRoutes {
   readonly #node: Libp2p
@@ -62,6 +65,8 @@ export class PeerRoutes {
   /** The open circuits, each with the last time at which it was needed. */
   readonly #relayed = new Map<Connection, number>()
   readonly #broken = new Map<PeerId, PeerId>()
+  /** Edges to which a direct connection could succeed, and would then stall. */
+  readonly #lossy = new Set<PeerId>()
 
   constructor(node: Libp2p, parts: Pick<CircuitOptions, 'channel' | 'port'>, options: RouteOptions) {
     this.#node = node
@@ -89,10 +94,17 @@ export class PeerRoutes {
     return this.#relayed.size > 0 && all.some(isDirect) ? all.filter(isDirect) : all
   }
 
+  /** Returns the time that a new connection and its first stream may take. */
+  openingMs(peer: PeerId): number {
+    const { roundTrips, msMin, msMax } = opening
+    return Math.min(msMax, Math.max(msMin, Math.ceil(roundTrips * (this.#options.rttMs?.(peer) ?? 0))))
+  }
+
   /** Opens a direct connection. Rejects with a plain error. */
   async dial(peer: PeerId, { host, port }: Address, signal?: AbortSignal): Promise<Connection> {
     const target = multiaddr(`/ip4/${host}/tcp/${port}/p2p/${peer}`)
-    const dial = () => this.#node.dial(target, { force: true, signal: AbortSignal.timeout(openingMs) })
+    const dial = () =>
+      this.#node.dial(target, { force: true, signal: AbortSignal.timeout(this.openingMs(peer)) })
     const connection = await this.#dials.join(`${target}`, dial, signal).catch((error: Error) => {
       // Another key may have the address now.
       if (error.name === 'EncryptionFailedError') this.#proofs.delete(peer)
@@ -121,17 +133,38 @@ export class PeerRoutes {
   async #check(peer: PeerId, address: Address, signal: AbortSignal): Promise<void> {
     const before = this.#allTo(peer)
     const [direct, circuits] = [before.filter(isDirect), before.filter(one => !isDirect(one))]
-    const first = <T>(attempts: Promise<T>[]) => Promise.any(attempts).catch(() => undefined)
-    const heard = first<unknown>([...knock(address, signal), ...direct.map(one => ping(one, signal))])
+    const knocks = knock(address, signal)
+    const heard = first<unknown>([knocks.first, ...direct.map(one => ping(one, signal))])
     const relayed = first(circuits.map(one => ping(one, signal)))
-    if (await within(realClock, silenceMs.direct, heard)) return
+    if (await within(realClock, silenceMs.direct, heard)) return this.#checkLoss(peer, knocks, signal)
     const heardLater = within(realClock, outageMs, heard)
     const kept = await within(realClock, silenceMs.relayed, relayed)
     const circuit = kept ?? (await first(this.#dialCircuits(peer, signal)))
     if (circuit === undefined) await heardLater
-    if (await within(realClock, 0, heard)) return
+    if (await within(realClock, 0, heard)) return this.#checkLoss(peer, knocks, signal)
     // Their requests fail, and callers repeat only those that are safe to repeat.
     for (const one of kept ? direct : before) one.abort(new Error('the route to the peer is broken'))
+    this.#note(peer)
+  }
+
+  async #checkLoss(peer: PeerId, knocks: Series, signal: AbortSignal): Promise<void> {
+    const wasLossy = this.#lossy.has(peer)
+    const quality = await knocks.quality(wasLossy ? undefined : cleanKnocks)
+    if (quality === 'clean') return void this.#lossy.delete(peer)
+    if (quality !== 'lossy' && !wasLossy) return
+    const circuits = this.#allTo(peer).filter(one => !isDirect(one))
+    const answering = first(circuits.map(one => ping(one, signal)))
+    const kept = await within(realClock, silenceMs.relayed, answering)
+    if (kept === undefined || !wasLossy) {
+      this.#lossy.delete(peer)
+      const circuit = kept ?? (await first(this.#dialCircuits(peer, signal)))
+      const relayed = circuit && (await pingOften(circuit, signal).quality())
+      if (relayed !== 'clean' && relayed !== 'fair') return
+      this.#lossy.add(peer)
+    }
+    for (const one of this.#allTo(peer))
+      if (isDirect(one) || (kept === undefined && circuits.includes(one)))
+        one.abort(new Error('the route to the peer loses too many packets'))
     this.#note(peer)
   }
 
@@ -140,7 +173,7 @@ export class PeerRoutes {
     const others = this.#options.livePeers().filter(one => one !== peer && !this.#broken.has(one))
     const rank = (relay: PeerId): number => Number(this.#allTo(relay).length === 0)
     const relays = shuffle(realRandom, others).sort((a, b) => rank(a) - rank(b))
-    const stop = AbortSignal.any([signal, AbortSignal.timeout(2 * openingMs)])
+    const stop = AbortSignal.any([signal, AbortSignal.timeout(2 * this.openingMs(peer))])
     return relays.slice(0, relaysTriedMax).map(relay => this.#circuits.dial(peer, relay, stop))
   }
 
@@ -189,29 +222,10 @@ export class PeerRoutes {
       if (this.#trustedHostOf(peer) !== hostOf(circuit)) circuit.abort(new Error('the address is not proved'))
       else if (this.#broken.has(peer)) {
         this.#relayed.set(circuit, now)
-        this.dial(peer, this.#options.addressOf(peer)!).catch(() => {})
+        if (this.#lossy.has(peer)) this.doubt(peer)
+        else this.dial(peer, this.#options.addressOf(peer)!).catch(() => {})
       } else if (isDrained) circuit.abort(new Error('the direct route has returned'))
       else for (const stream of streams) stream.dispatchEvent(new Event('superseded'))
     }
   }
-}
-
-/** The refusal of an unknown protocol is an answer. A second stream of libp2p's ping would abort the connection. */
-async function ping(connection: Connection, signal: AbortSignal): Promise<Connection> {
-  const error = await connection.newStream('/inxt/unknown', { signal }).catch(error => error)
-  if (error.name === 'UnsupportedProtocolError') return connection
-  throw error
-}
-
-/** Starts TCP handshakes one after another. A single one would be repeated only after 1 and 3 s. */
-function knock({ host, port }: Address, signal: AbortSignal): Promise<true>[] {
-  return Array.from({ length: knocks.count }, async (_, i) => {
-    // A signal warns about its eleventh listener.
-    const stop = AbortSignal.any([signal])
-    await delay(i * knocks.everyMs, stop)
-    stop.throwIfAborted()
-    const socket = connect(port, host).on('error', () => {})
-    await once(socket, 'connect', { signal: stop }).finally(() => socket.destroy())
-    return true as const
-  })
 }

@@ -1,0 +1,91 @@
+// Probes of the route to another edge: TCP handshakes, which its kernel answers, and pings on a connection.
+
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import type { Connection } from '@libp2p/interface'
+import { delay, realClock } from '../../base/io/clock.ts'
+import type { Address } from '../peer-address.ts'
+
+interface Pace {
+  readonly everyMs: number
+  /** A probe that takes this much longer than the fastest has lost a packet. */
+  readonly lateMs: number
+}
+
+/** TCP repeats a handshake after a second (RFC 6298 §2.1), and data after a round trip and at least 200 ms. */
+const paces = { knocks: { everyMs: 200, lateMs: 800 }, pings: { everyMs: 100, lateMs: 300 } }
+const probeCount = 16
+/** Reached in 96 % of the series if a route loses half its packets one way, and in 0.2 % at 3 % each way. */
+const lossyCount = 5
+const fastestMsMax = 5000
+
+interface Sent {
+  readonly at: number
+  tookMs?: number
+}
+
+/** Probes that start one after another. */
+export class Series {
+  /** Rejects if all probes fail. */
+  readonly first: Promise<true>
+  readonly #pace: Pace
+  readonly #signal: AbortSignal
+  readonly #sent: Sent[] = []
+
+  constructor(probe: (signal: AbortSignal) => Promise<unknown>, pace: Pace, signal: AbortSignal) {
+    this.#pace = pace
+    this.#signal = signal
+    const all = Array.from({ length: probeCount }, async (_, i) => {
+      // A signal warns about its eleventh listener.
+      const stop = AbortSignal.any([signal])
+      await delay(i * pace.everyMs, stop)
+      stop.throwIfAborted()
+      const sent: Sent = { at: realClock.now() }
+      this.#sent.push(sent)
+      await probe(stop)
+      sent.tookMs = realClock.now() - sent.at
+      return true as const
+    })
+    this.first = Promise.any(all)
+    this.first.catch(() => {})
+  }
+
+  /** `clean` if the first `cleanCount` answers come without any loss. */
+  async quality(cleanCount = probeCount): Promise<'clean' | 'fair' | 'lossy' | 'silent'> {
+    const { everyMs, lateMs } = this.#pace
+    for (; !this.#signal.aborted; await delay(everyMs, this.#signal)) {
+      const now = realClock.now()
+      const fastestMs = Math.min(...this.#sent.flatMap(({ tookMs }) => tookMs ?? []))
+      if (fastestMs === Number.POSITIVE_INFINITY) {
+        if (now - (this.#sent[0]?.at ?? now) > fastestMsMax) break
+        continue
+      }
+      const isLost = ({ at, tookMs = now - at }: Sent) => tookMs > fastestMs + lateMs
+      const lostCount = this.#sent.filter(isLost).length
+      const isTimely = this.#sent.map(one => one.tookMs !== undefined && !isLost(one))
+      if (lostCount >= lossyCount) return 'lossy'
+      if (isTimely.length >= cleanCount && isTimely.slice(0, cleanCount).every(Boolean)) return 'clean'
+      if (lostCount + isTimely.filter(Boolean).length === probeCount) return 'fair'
+    }
+    return 'silent'
+  }
+}
+
+export function knock({ host, port }: Address, signal: AbortSignal): Series {
+  const handshake = (stop: AbortSignal) => {
+    const socket = connect(port, host).on('error', () => {})
+    return once(socket, 'connect', { signal: stop }).finally(() => socket.destroy())
+  }
+  return new Series(handshake, paces.knocks, signal)
+}
+
+export function pingOften(connection: Connection, signal: AbortSignal): Series {
+  return new Series(stop => ping(connection, stop), paces.pings, signal)
+}
+
+/** The refusal of an unknown protocol is an answer. A second stream of libp2p's ping would abort the connection. */
+export async function ping(connection: Connection, signal: AbortSignal): Promise<Connection> {
+  const error = await connection.newStream('/inxt/unknown', { signal }).catch(error => error)
+  if (error.name === 'UnsupportedProtocolError') return connection
+  throw error
+}
