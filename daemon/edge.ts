@@ -170,6 +170,7 @@ async function startParts(
   naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems, () => network.members())
+  context.beforeLeaving(async signal => chain.builtIn?.handOver(signal))
   convertPrivateNetwork(context, chain)
   closeInvitationsOfDevices(context, chain)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])

@@ -19,6 +19,8 @@ const hedgeMs = 1000
 const readMs = 10_000
 /** Send timeout. An edge answers only when a second edge has the transaction, or that wait times out (replica.ts). */
 const sendMs = 50_000
+/** How long a transaction waits for the edges to replace their sequencer. */
+export const failoverWaitMs = 90_000
 /** A client gets a quarter of an edge's time, so one slow request of a busy edge can cost it many seconds. */
 const awaitLimit = { pauseMs: 250, attemptsMax: 120 }
 
@@ -70,7 +72,14 @@ export class EdgeRpc implements Rpc {
     return edgeUrls(this.#edges)
   }
 
+  /** A transaction that is sent twice takes effect once. */
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
+    const mayPass = (error: unknown): boolean =>
+      isFault(error) && error.details?.['isFailover'] === true && !this.#closed.signal.aborted
+    return retry({ withinMs: failoverWaitMs, pauseMs: 250 }, () => this.#request(method, params), mayPass)
+  }
+
+  #request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
     const isSend = method === 'eth_sendRawTransaction'
     const done = new AbortController()
     const limits = {

@@ -84,7 +84,7 @@ const position = {
   ),
   /** The sender agrees that another edge replaces the sequencer of its last term. */
   missesSequencer: v.optional(v.boolean()),
-  /** The sender is a sequencer that cannot write, and asks to be replaced. */
+  /** The sender does not want to be the sequencer: it is stopping, or is a sequencer that cannot write. */
   resigns: v.optional(v.boolean()),
 }
 const syncRequest = v.object({
@@ -212,11 +212,19 @@ export class Exchange {
       const last = terms.at(-1)
       return missesSequencer && this.#isRecent(at) && last !== undefined && compareTerms(last, term) === 0
     }
-    const isGone = this.#whereabouts.silentMs(term.sequencer, realClock.now()) >= this.#options.times.goneMs
-    const resigns =
-      this.isAnswering(term.sequencer) && this.#lastMessages.get(term.sequencer)?.resigns === true
+    const isGone = this.untilGoneMs() <= 0
     const isSound = (this.unstored ?? this.diskFault) === undefined && this.splits().length === 0
-    return (isGone || resigns) && isSound && this.catchUp.hasHeard(term.sequencer)
+    return (isGone || this.resigns(term.sequencer)) && isSound && this.catchUp.hasHeard(term.sequencer)
+  }
+
+  resigns(key: string): boolean {
+    if (key === this.#self) return this.#options.resigns()
+    return this.isAnswering(key) && this.#lastMessages.get(key)?.resigns === true
+  }
+
+  /** Returns how long the sequencer must stay silent before it is replaced. Negative if that time is over. */
+  untilGoneMs(): number {
+    return this.#options.times.goneMs - this.#whereabouts.silentMs(this.#copy.term.sequencer, realClock.now())
   }
 
   /** Returns whether an edge that answers has later blocks. */
@@ -283,13 +291,12 @@ export class Exchange {
     if (request.blocks.length > 0) await limited(() => this.#adopt(request.blocks))
     const peer = copy.confirmed.edges.find(({ peerKey }) => peerKey === key)
     if (peer !== undefined) {
-      const before = obstacle()?.what
+      const state = (): string => `${obstacle()?.what} ${this.#options.resigns()}`
+      const before = state()
       await this.#noteRequest(peer, request)
       copy.notify()
       const hasNews = (): boolean =>
-        isAhead(copy.tip.terms, terms) ||
-        compareTerms(copy.promise, promise) > 0 ||
-        obstacle()?.what !== before
+        isAhead(copy.tip.terms, terms) || compareTerms(copy.promise, promise) > 0 || state() !== before
       await copy.until(hasNews, Math.min(request.holdMs, times.holdMs), AbortSignal.any([aborted, stopped]))
       if (aborted.aborted && copy.isSequencer) this.setContact(key, false)
     }

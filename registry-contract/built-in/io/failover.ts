@@ -4,6 +4,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { type ChainPeer, compareTerms, type Term } from '../blocks.ts'
 import { addressList, sideAgainst } from '../split.ts'
 import type { ChainCopy } from './chain-copy.ts'
+import { failoverWaitMs } from './edge-rpc.ts'
 import type { Exchange } from './exchange.ts'
 
 interface Parts {
@@ -16,13 +17,37 @@ interface Parts {
   readonly isStillWanted?: (() => boolean) | undefined
 }
 
+/** Time for the edges to agree and to begin the term, with two requests that the sequencer leaves unanswered. */
+const failoverMs = 30_000
+
+/** Returns the key of the edge that would replace the sequencer, or undefined if that needs a person. */
+function successorOf({ copy, exchange }: Pick<Parts, 'copy' | 'exchange'>): string | undefined {
+  const keys = witnessKeys(copy)
+  // One edge alone cannot tell a dead sequencer from a broken cable.
+  return keys.length < 2 ? undefined : keys.filter(key => !exchange.resigns(key)).toSorted()[0]
+}
+
 /** Returns whether all edges but the sequencer miss it, and this is the one of them that takes over. */
 export function isSuccessor({ copy, exchange, self }: Omit<Parts, 'without'>): boolean {
-  const keys = copy.tip.edges.flatMap(({ peerKey }) => (peerKey === copy.term.sequencer ? [] : peerKey))
-  // One edge alone cannot tell a dead sequencer from a broken cable.
-  const isChosen = keys.length >= 2 && keys.toSorted()[0] === self
-  return isChosen && !copy.isTakenOver && keys.every(key => exchange.missesSequencer(key))
+  const isChosen = successorOf({ copy, exchange }) === self
+  return isChosen && !copy.isTakenOver && witnessKeys(copy).every(key => exchange.missesSequencer(key))
 }
+
+/** Returns whether the edges are about to have another sequencer without a person's help. */
+export function isFailoverNear({ copy, exchange, self }: Omit<Parts, 'without'>): boolean {
+  const isUp = (key: string): boolean =>
+    key === self || (exchange.isAnswering(key) && !exchange.isSilent(key))
+  if (copy.isTakenOver) return isUp(copy.promise.sequencer)
+  const { sequencer } = copy.term
+  if (successorOf({ copy, exchange }) === undefined || !witnessKeys(copy).every(isUp)) return false
+  if (exchange.resigns(sequencer)) return true
+  const isSilent = sequencer !== self && exchange.isSilent(sequencer) && exchange.catchUp.hasHeard(sequencer)
+  const leftMs = exchange.untilGoneMs()
+  return isSilent && leftMs > -failoverMs && leftMs + failoverMs <= failoverWaitMs
+}
+
+const witnessKeys = ({ tip, term }: ChainCopy): string[] =>
+  tip.edges.flatMap(({ peerKey }) => (peerKey === term.sequencer ? [] : peerKey))
 
 /** Changes nothing if this edge is the sequencer and waits for no edge to compare with. Throws Faults. */
 export async function beginTerm(parts: Parts): Promise<{ isChanged: boolean; unreachable: ChainPeer[] }> {

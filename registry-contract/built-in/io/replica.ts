@@ -18,7 +18,7 @@ import type { ServerAddress } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
 import { diskObstacle, Exchange, type ExchangeOptions } from './exchange.ts'
-import { beginTerm, contested, isSuccessor } from './failover.ts'
+import { beginTerm, contested, isFailoverNear, isSuccessor } from './failover.ts'
 import type { DryRun, LedgerCalls } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
 import { compareWithUnknown } from './unknown-edges.ts'
@@ -68,6 +68,7 @@ export class Replica {
   #running: Promise<unknown> = Promise.resolve()
   #hasSurveyed = false
   #hasSearched = false
+  #isLeaving = false
   /** Why this edge could not store its last block as the sequencer. */
   #unsealed: Fault | undefined
   #unwritableSince: number | undefined
@@ -113,6 +114,14 @@ export class Replica {
       this.#repeat(this.#successor()),
     ])
     await this.#until(() => this.#hasSurveyed, this.#times.retryMs)
+  }
+
+  /** Gives up the role of the sequencer for the rest of this run. Resolves when another edge has it, or cannot. */
+  async handOver(signal: AbortSignal): Promise<void> {
+    this.#isLeaving = true
+    this.#copy.notify()
+    const isOver = (): boolean => this.#copy.term.sequencer !== this.#self || !this.#isFailoverNear()
+    await this.#copy.until(isOver, 2 * this.#times.answerMs, signal)
   }
 
   async stop(): Promise<void> {
@@ -181,9 +190,22 @@ export class Replica {
 
   /**
    * Resolves when the transaction is confirmed and this edge shows it. `dryRun` is its result on this edge. Throws
-   * Fault chain/unreachable while changes wait, and access/denied.
+   * access/denied, and chain/unreachable while changes wait, with the detail `isFailover` if a second try can succeed.
    */
   async send(transaction: string, dryRun: DryRun, mayForward: boolean): Promise<RpcAnswer> {
+    const { term } = this.#copy
+    return this.#send(transaction, dryRun, mayForward).catch(error => {
+      const isFailover = compareTerms(this.#copy.term, term) !== 0 || this.#isFailoverNear()
+      if (!isFault(error, 'chain/unreachable') || !isFailover) throw error
+      throw new Fault(error.code, error.message, { ...error, details: { isFailover } })
+    })
+  }
+
+  #isFailoverNear(): boolean {
+    return isFailoverNear({ copy: this.#copy, exchange: this.#exchange, self: this.#self })
+  }
+
+  async #send(transaction: string, dryRun: DryRun, mayForward: boolean): Promise<RpcAnswer> {
     if ('refusal' in dryRun) return dryRun
     const copy = this.#copy
     // Anybody can send an old transaction again, which must cause no work at the sequencer.
@@ -372,7 +394,8 @@ export class Replica {
 
   #resigns(): boolean {
     const since = this.#unwritableSince
-    return this.#copy.isSequencer && since !== undefined && realClock.now() - since >= this.#times.goneMs / 2
+    const isUnwritable = since !== undefined && realClock.now() - since >= this.#times.goneMs / 2
+    return this.#isLeaving || (this.#copy.isSequencer && isUnwritable)
   }
 
   async #seal(transactions: readonly string[]): ReturnType<ChainCopy['seal']> {
@@ -437,14 +460,22 @@ export class Replica {
   async #survey(): Promise<void> {
     const { retryMs, surveyMs } = this.#times
     const exchange = this.#exchange
+    // The others must hear at once if this edge agrees to a failover, or will not take over.
+    const stance = (): string => `${exchange.missesSequencer()} ${this.#isLeaving}`
+    const told = stance()
     await Promise.all(this.#copy.peers().map(peer => exchange.fetch(peer).catch(withoutFault)))
     this.#hasSurveyed = true
     exchange.isBehind = false
     this.#copy.notify()
     const endsAt = realClock.now() + surveyMs
     const isCalm = (): boolean =>
-      !exchange.isBehind && !this.obstacle() && !exchange.witnessObstacle() && !this.split()
-    do await this.#until(() => false, alignedMs(2 * retryMs))
+      !exchange.isBehind &&
+      !this.obstacle() &&
+      !exchange.witnessObstacle() &&
+      !this.split() &&
+      !exchange.missesSequencer() &&
+      stance() === told
+    do await this.#until(() => stance() !== told, alignedMs(2 * retryMs))
     while (!this.#stopped.signal.aborted && realClock.now() < endsAt && isCalm())
   }
 
@@ -481,7 +512,7 @@ export class Replica {
       else
         log.warn(
           { edge: copy.addressOf(copy.term.sequencer) },
-          'the sequencer is unreachable or cannot write: taking over',
+          'the sequencer is unreachable or resigns: taking over',
         )
       const isWanted = (): boolean => !this.#stopped.signal.aborted && (isAgreed() || isOpen())
       if (!isWanted()) return

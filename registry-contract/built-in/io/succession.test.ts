@@ -81,6 +81,51 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     assert.ok(await c.rpc.call('eth_getTransactionReceipt', [kept]))
   })
 
+  test('a sequencer that stops hands over, and a change that meets the handover may be sent again', async () => {
+    const never = new AbortController().signal
+    const c = await network.addEdge(a)
+    await level(a, b, c)
+    const [first, second] = b.peerKey < c.peerKey ? [b, c] : [c, b]
+    const kept = await change(a)
+    const handingOver = a.replica.handOver(never)
+    const meeting = change(second).catch(error => assert.deepEqual(error.details, { isFailover: true }))
+    await Promise.all([handingOver, meeting])
+    assert.equal(a.copy.term.sequencer, first.peerKey)
+    await a.stop()
+    await change(second)
+    assert.ok(await second.rpc.call('eth_getTransactionReceipt', [kept]))
+
+    await first.replica.handOver(never)
+    assert.ok(first.copy.isSequencer, 'a failover needs every edge')
+  })
+
+  test('an edge that is stopping does not take over', async () => {
+    const never = new AbortController().signal
+    const c = await network.addEdge(a)
+    await level(a, b, c)
+    const [first, second] = b.peerKey < c.peerKey ? [b, c] : [c, b]
+    await first.replica.handOver(never)
+    await a.replica.handOver(never)
+    await level(a, b, c)
+    assert.ok(second.copy.isSequencer)
+    const { term } = second.copy
+    await second.replica.handOver(never)
+    await assertNoFailover(a, first)
+    assert.deepEqual(a.copy.term, term)
+  })
+
+  test('a change is to be sent again only while a failover can follow', async () => {
+    const c = await network.addEdge(a)
+    await level(a, b, c)
+    for (const { times } of [b, c]) Object.assign(times, { goneMs: 60_000, patienceMs: 1 })
+    await a.stop()
+    await hasText(b, /sequencer 192.0.2.1 does not answer/)
+    await assert.rejects(change(b), { code: 'chain/unreachable', details: { isFailover: true } })
+    await c.stop()
+    await hasText(b, /If all their servers/)
+    await assert.rejects(change(b), { code: 'chain/unreachable', details: undefined })
+  })
+
   test('one edge takes over, but only when all others miss the sequencer', async () => {
     network.isCut = () => true
     await assertNoFailover(b)

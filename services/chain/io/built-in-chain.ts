@@ -287,6 +287,11 @@ export class BuiltIn implements Rpc {
     return this.#parts.replica.outdated() !== undefined
   }
 
+  /** As `Replica.handOver`. */
+  handOver(signal: AbortSignal): Promise<void> {
+    return this.#parts.replica.handOver(signal)
+  }
+
   /** As `Replica.isOutrun`. */
   isOutrun(): boolean {
     return this.#parts.replica.isOutrun()
