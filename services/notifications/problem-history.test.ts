@@ -27,7 +27,12 @@ async function startNetwork(count: number) {
   }
   const team = { rosterOf: () => roster, labels: () => [...network.owners.keys()] } as unknown as Team
   const world = { network, targets: [] as TargetHealth[], departed: [] as string[], start, kill }
-  async function start(number: number, crashedAt?: number, peers: Partial<Peers> = {}) {
+  async function start(
+    number: number,
+    crashedAt?: number,
+    peers: Partial<Peers> = {},
+    isHeard = (_: { address: string }) => true,
+  ) {
     const base = network.start(number, {
       settings: { 'edge.address': addressOf(number) },
       peers: { departed: () => world.departed, ...peers },
@@ -35,6 +40,11 @@ async function startNetwork(count: number) {
     const state = { isKilled: false, rows: undefined as unknown as Statements<PastProblem> }
     const host: Host = {
       ...base,
+      peers: {
+        ...base.peers,
+        live: () => base.peers.live().filter(isHeard),
+        members: () => base.peers.members().filter(isHeard),
+      },
       team: () => team,
       // A killed process writes nothing more.
       isClockRight: () => !state.isKilled,
@@ -96,6 +106,41 @@ for (const downMs of [20_000, 100_000])
     for (const number of [1, 2, 3]) await kill(number)
     assert.deepEqual(fourth.list(), rows)
   })
+
+/** Cuts the edges with these numbers off from the others for 46 s. Returns the history afterwards. */
+async function historyOfPartition(count: number, side: readonly number[]) {
+  const { network, pass, start } = await startNetwork(0)
+  let isCut = false
+  const edges = []
+  for (let number = 1; number <= count; number++) {
+    const isHeard = ({ address }: { address: string }): boolean =>
+      !isCut || side.map(addressOf).includes(address) === side.includes(number)
+    edges.push(await start(number, undefined, {}, isHeard))
+  }
+  await network.pass(10_000, 1000)
+  const { problems } = edges[side[0]! - 1]!
+  isCut = true
+  problems.set('changes', 'the sequencer does not answer')
+  problems.set('disk', 'the disk is full')
+  await pass(46_000)
+  isCut = false
+  await pass(10_000)
+  for (const kind of ['changes', 'disk'] as const) problems.set(kind, undefined)
+  await pass(10_000)
+  const rows = edges[0]!.list()
+  for (const edge of edges) assert.deepEqual(summaryOf(edge.list()), summaryOf(rows))
+  return rows.map(({ kind, edge = '' }) => `${kind} ${edge}`.trim()).sort()
+}
+
+test('what an edge saw while it heard nobody is part of its outage', async () => {
+  assert.deepEqual(await historyOfPartition(4, [4]), ['disk 192.0.2.4', 'edge 192.0.2.4'])
+})
+
+test('both accounts of a partition stay if neither side is alone against several', async () => {
+  const outages = (count: number) => Array.from({ length: count }, (_, i) => `edge ${addressOf(i + 1)}`)
+  assert.deepEqual(await historyOfPartition(2, [2]), ['changes', 'disk 192.0.2.2', ...outages(2)])
+  assert.deepEqual(await historyOfPartition(4, [3, 4]), ['changes', 'disk 192.0.2.3', ...outages(4)])
+})
 
 test('an account outlives an edge that dies just after it has written it', async () => {
   const { network, edges, kill } = await startNetwork(3)

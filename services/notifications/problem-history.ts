@@ -24,6 +24,11 @@ const sightingsMax = 200
 /** Faults of servers that concern every site, and whose texts name none. */
 const sharedKinds = ['edge', 'route', 'link', 'slow', 'probes', 'ipv6', 'disk', 'twin', 'changes']
 
+/** Faults that no loss of the network explains. */
+const localKinds = ['disk', 'space', 'damage', 'repaired', 'file', 'sandbox', 'engine', 'limit', 'jump']
+/** Edges notice the beginning and the end of one event up to this far apart. */
+const noticeMs = { begin: 15_000, end: 60_000 }
+
 const idOf = ({ key, seenBy, beganAt }: PastProblem): string => `${key} ${seenBy} ${beganAt}`
 const newestFirst = (a: PastProblem, b: PastProblem) => b.beganAt - a.beganAt || (idOf(a) < idOf(b) ? -1 : 1)
 const isOwnOutage = ({ kind, edge, seenBy }: PastProblem): boolean => kind === 'edge' && seenBy[0] === edge
@@ -110,7 +115,8 @@ export async function openProblemHistory(host: BaseHost) {
       const isAdministrator = may(team(), reader, 'administer', { owner: '' }, date())
       const labels = team().labels()
       const hasSite = labels.some(label => sites.may(reader, 'logs', label))
-      return merged(all().map(row => (row.state === 'open' ? current(row) : row))).flatMap(row => {
+      const accounts = all().map(row => (row.state === 'open' ? current(row) : row))
+      return merged(withoutContradicted(accounts)).flatMap(row => {
         const { kind, site, domain } = row
         const isShared = sharedKinds.includes(kind)
         if (!isShared && subject !== undefined && subject !== site && subject !== domain) return []
@@ -131,6 +137,29 @@ function surplusOf(rows: PastProblem[]): PastProblem[] {
   ranked.sort((a, b) => a.rank - b.rank || newestFirst(a.row, b.row))
   return ranked.slice(kindRowsMax).map(({ row }) => row)
 }
+
+/**
+ * An edge that is cut off finds everything else failing. If two others missed it and not each other, then what it saw
+ * meanwhile is part of its own outage.
+ */
+function withoutContradicted(rows: PastProblem[]): PastProblem[] {
+  const outages = merged(rows.filter(({ kind }) => kind === 'edge'))
+  const seenByOne = outages.filter(({ seenBy }) => seenBy.length === 1)
+  const cutOff = outages.filter(outage => {
+    const witnesses = outage.seenBy.filter(address => address !== outage.edge)
+    const blamesAlone = (witness: string): boolean =>
+      seenByOne.some(row => row.edge === witness && row.seenBy[0] === outage.edge && isDuring(row, outage))
+    return witnesses.length >= 2 && witnesses.every(blamesAlone)
+  })
+  const isSymptom = (row: PastProblem): boolean =>
+    !isOwnOutage(row) &&
+    !localKinds.includes(row.kind) &&
+    cutOff.some(outage => outage.edge === row.seenBy[0] && isDuring(row, outage))
+  return rows.filter(row => !isSymptom(row))
+}
+
+const isDuring = (row: PastProblem, outage: PastProblem): boolean =>
+  row.beganAt >= outage.beganAt - noticeMs.begin && row.lastAt <= outage.lastAt + noticeMs.end
 
 /** Makes one row of the accounts that overlap. Only an edge itself knows why it was away. */
 function merged(rows: PastProblem[]): PastProblem[] {
