@@ -65,6 +65,15 @@ test('hosts show the sites of the owner, also through a CNAME, and no other site
   assert.match(problems.join(), /x cannot show the site foreign/)
 })
 
+test("the HTTPS record of a site is chosen for each query, and the owner's stays", async () => {
+  const log = await logWith('api SITE blog', 'own SITE blog', 'own HTTPS 1 . alpn=h3', '*.apps SITE blog')
+  const ask = createZoneLookup([buildServedZone(log, around, usual).zone])
+  const kinds = ['', 'www.', 'api.', 'own.', 'a.apps.'].map(
+    host => ask({ name: parseName(`${host}example.com`), type: types.HTTPS, class: classes.IN }).kind,
+  )
+  assert.deepEqual(kinds, ['site', 'site', 'site', 'answer', 'nodata'])
+})
+
 test('a site without a DNSLink keeps all its other records', async () => {
   const log = await logWith('api SITE blog')
   const setsOf = (unlinked: string[]): string[] =>

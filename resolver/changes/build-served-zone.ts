@@ -92,8 +92,10 @@ export function zoneOfRecords(
   const view = plainView(log, {
     generated: audience === 'answers' ? content.generated : content.transferredNames(),
     at(name) {
-      const { records, chosen } = content.at(name, audience)
-      const answering = chosen && ((node: ZoneNode) => withChosenAddresses(node, chosen, knowledge, admitted))
+      const { records, chosen, hasSiteHttps = false } = content.at(name, audience)
+      const answering =
+        chosen &&
+        ((node: ZoneNode) => withChosenAddresses(node, chosen, { knowledge, admitted, hasSiteHttps }))
       return { records: name === '@' ? [...records, ...keys] : records, answering }
     },
   })

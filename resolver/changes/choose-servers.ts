@@ -15,13 +15,15 @@ export interface ServerKnowledge {
   rttMs(edge: string, client: ClientPrefix): number | undefined
 }
 
-/** `admitted` limits the edges of sites to a list (base/edge-list.ts). */
-export function withChosenAddresses(
-  node: ZoneNode,
-  host: HostAddresses,
-  knowledge: ServerKnowledge,
-  admitted: ReadonlySet<string> | undefined,
-): ZoneNode {
+interface Choice {
+  readonly knowledge: ServerKnowledge
+  /** Limits the edges of sites to a list (base/edge-list.ts). */
+  readonly admitted: ReadonlySet<string> | undefined
+  readonly hasSiteHttps: boolean
+}
+
+export function withChosenAddresses(node: ZoneNode, host: HostAddresses, choice: Choice): ZoneNode {
+  const { knowledge, admitted, hasSiteHttps } = choice
   const setOf = (type: number): NodeSet => {
     if (host.kind === 'unknown') return { kind: 'unavailable' }
     if (host.kind === 'site') return { kind: 'site', site: host.site, admitted }
@@ -36,12 +38,18 @@ export function withChosenAddresses(
   }
   const ipv4 = isPresent(types.A, 4) ? setOf(types.A) : undefined
   const ipv6 = isPresent(types.AAAA, 6) ? setOf(types.AAAA) : undefined
+  // The record for each query has address hints of both families.
+  const isWholeSite = hasSiteHttps && host.kind === 'site' && host.family === undefined
+  const https = isWholeSite ? setOf(types.HTTPS) : node.rrset(types.HTTPS)
   return {
     empty: false,
     get sets() {
       return node.sets ?? []
     },
-    rrset: type => (type === types.A ? ipv4 : type === types.AAAA ? ipv6 : node.rrset(type)),
+    rrset(type) {
+      if (type === types.HTTPS) return https
+      return type === types.A ? ipv4 : type === types.AAAA ? ipv6 : node.rrset(type)
+    },
   }
 }
 

@@ -28,6 +28,8 @@ export interface NameContent {
   readonly records: readonly ResourceRecord[]
   /** Set if the host's addresses are chosen per query. */
   readonly chosen?: HostAddresses | undefined
+  /** Whether the HTTPS record is that of a site, and may name its addresses. */
+  readonly hasSiteHttps?: boolean
 }
 
 /** The data of an HINFO record. A name without any record would vanish at secondaries, and a wildcard would answer. */
@@ -87,7 +89,10 @@ export class ZoneRecords {
     for (const set of generated) if (isDelegated || set.source !== 'child') records.push(...set.records)
     if (isDelegated) records = this.#withoutBogusDs(owner, records)
     if (audience === 'transfers') records = this.#withChosenTtls(records, generated)
-    return { records, chosen: this.#chosenAt(name, addresses) }
+    const isOfSite = ({ source, type, records }: GeneratedSet) =>
+      source === 'site' && type === 'HTTPS' && records.length > 0
+    const hasSiteHttps = generated.some(isOfSite) && !isRemoved(this.log, name, 'AAAA')
+    return { records, chosen: this.#chosenAt(name, addresses), hasSiteHttps }
   }
 
   /** Returns the sets that edges would generate at a name, whether or not the zone shows them. */
