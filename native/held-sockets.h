@@ -50,7 +50,7 @@ napi_value DescribeListener(napi_env env, napi_callback_info info) {
   return result;
 }
 
-/** sendDescriptor(path, text, fd) returns 0 or an error number. A path that begins with `@` is an abstract one. */
+/** sendDescriptor(path, text, fd or -1) returns 0 or an error number. A path that begins with `@` is abstract. */
 napi_value SendDescriptor(napi_env env, napi_callback_info info) {
   size_t count = 3, path_bytes = 0, text_bytes = 0;
   napi_value arguments[3], result;
@@ -78,6 +78,7 @@ napi_value SendDescriptor(napi_env env, napi_callback_info info) {
   rights->cmsg_type = SCM_RIGHTS;
   rights->cmsg_len = CMSG_LEN(sizeof(fd));
   memcpy(CMSG_DATA(rights), &fd, sizeof(fd));
+  if (fd < 0) message.msg_controllen = 0;
 
   const int sender = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   // The queue of the receiver may be full.

@@ -34,7 +34,7 @@ export interface NativeTcp {
   limitSegments(listener: number, bytes: number): void
   /** Returns a text such as `udp 192.0.2.1 53 shared` for a socket that listens or is not connected. */
   describeListener(descriptor: number): string | undefined
-  /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */
+  /** Sends a datagram to a UNIX socket, with a descriptor unless that is -1. Returns 0 or an error number. */
   sendDescriptor(path: string, text: string, descriptor: number): number
 }
 

@@ -117,6 +117,16 @@ describe('a restart under systemd', () => {
     await refusesNobody(t, crash)
   })
 
+  test('a frozen edge is restarted, and one that is merely slow is not', async () => {
+    const mainPid = async () => Number(await first.run('systemctl show --value -p MainPID inxt-edge'))
+    const pid = await mainPid()
+    await first.run(`for i in 1 2 3; do kill -STOP ${pid}; sleep 20; kill -CONT ${pid}; sleep 1; done`)
+    assert.equal(await mainPid(), pid)
+    await first.run(`kill -STOP ${pid}`)
+    await until('the edge is restarted', 60_000, async () => (await mainPid()) !== pid || undefined)
+    await serves()
+  })
+
   for (const threads of [1, 3])
     test(`the sockets of ${threads} failed threads get no visitors, and their successors' are held`, async t => {
       await preload(`const workers = []

@@ -19,7 +19,7 @@ import { logWarnings, refuseRepeated } from '../../../config/io/read-settings.ts
 import { handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
 import { receiveSockets } from '../../../daemon/io/held-sockets.ts'
-import { notifySystemd } from '../../../daemon/io/systemd.ts'
+import { feedWatchdog, notifySystemd } from '../../../daemon/io/systemd.ts'
 import { checkFilesOf, findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
 import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
 import { convertFolder } from '../../../migrations/convert-folder.ts'
@@ -69,6 +69,7 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
     log.info({ peer: node.peer, data }, 'edge serves')
     notifyParent({ ready: true })
     notifySystemd('ready')
+    feedWatchdog()
     await deleteOldSavedData(data, log).catch(err => log.warn({ err }, 'the old saved data is not deleted'))
     // Otherwise the cache is written at the exit, which an edge that is killed never reaches.
     flushCompileCache()
