@@ -36,7 +36,7 @@ export interface RouteOptions {
 
 /** A new connection and the proof of both addresses take about ten round trips, and a lost packet takes more. */
 const opening = { roundTrips: 20, msMin: 4000, msMax: 16_000 }
-/** Handshakes without a loss that end the check of a route in use. One that was lossy must pass all. */
+/** Handshakes without a loss that end a check. A broken route returns only after a whole series. */
 const cleanKnocks = 6
 /** Silence after which relays are tried. A circuit gets longer, because it may queue behind others. */
 const silenceMs = { direct: 1500, relayed: 5000 }
@@ -60,13 +60,12 @@ export class PeerRoutes {
   readonly #options: RouteOptions
   readonly #circuits: Circuits
   readonly #dials = createSingleFlight<Connection>()
+  readonly #returns = createSingleFlight<void>()
   readonly #checking = new Set<PeerId>()
   readonly #proofs = new Map<PeerId, { readonly host: string; readonly at: number }>()
   /** The open circuits, each with the last time at which it was needed. */
   readonly #relayed = new Map<Connection, number>()
   readonly #broken = new Map<PeerId, PeerId>()
-  /** Edges to which a direct connection could succeed, and would then stall. */
-  readonly #lossy = new Set<PeerId>()
 
   constructor(node: Libp2p, parts: Pick<CircuitOptions, 'channel' | 'port'>, options: RouteOptions) {
     this.#node = node
@@ -148,24 +147,26 @@ export class PeerRoutes {
   }
 
   async #checkLoss(peer: PeerId, knocks: Series, signal: AbortSignal): Promise<void> {
-    const wasLossy = this.#lossy.has(peer)
-    const quality = await knocks.quality(wasLossy ? undefined : cleanKnocks)
-    if (quality === 'clean') return void this.#lossy.delete(peer)
-    if (quality !== 'lossy' && !wasLossy) return
+    const isLossy = (await knocks.quality(cleanKnocks)) === 'lossy'
+    if (!isLossy && !this.#broken.has(peer)) return
     const circuits = this.#allTo(peer).filter(one => !isDirect(one))
-    const answering = first(circuits.map(one => ping(one, signal)))
-    const kept = await within(realClock, silenceMs.relayed, answering)
-    if (kept === undefined || !wasLossy) {
-      this.#lossy.delete(peer)
-      const circuit = kept ?? (await first(this.#dialCircuits(peer, signal)))
-      const relayed = circuit && (await pingOften(circuit, signal).quality())
-      if (relayed !== 'clean' && relayed !== 'fair') return
-      this.#lossy.add(peer)
-    }
-    for (const one of this.#allTo(peer))
-      if (isDirect(one) || (kept === undefined && circuits.includes(one)))
-        one.abort(new Error('the route to the peer loses too many packets'))
+    const kept = await within(realClock, silenceMs.relayed, first(circuits.map(one => ping(one, signal))))
+    if (kept === undefined) for (const one of circuits) one.abort(new Error('the relay does not answer'))
+    if (!isLossy || (kept !== undefined && this.#broken.has(peer))) return
+    const circuit = kept ?? (await first(this.#dialCircuits(peer, signal)))
+    const quality = circuit && (await pingOften(circuit, signal).quality())
+    if (quality !== 'clean' && quality !== 'fair') return
+    for (const one of this.#allTo(peer).filter(isDirect))
+      one.abort(new Error('the route to the peer is lossy'))
     this.#note(peer)
+  }
+
+  /** A connection may succeed on a lossy route too, and would then stall. */
+  async #returnTo(peer: PeerId, address: Address): Promise<void> {
+    const done = new AbortController()
+    const quality = await knock(address, done.signal).quality()
+    done.abort()
+    if (quality === 'clean') await this.dial(peer, address).catch(() => {})
   }
 
   /** The fastest relay wins. Those that have a connection already are preferred. */
@@ -222,8 +223,8 @@ export class PeerRoutes {
       if (this.#trustedHostOf(peer) !== hostOf(circuit)) circuit.abort(new Error('the address is not proved'))
       else if (this.#broken.has(peer)) {
         this.#relayed.set(circuit, now)
-        if (this.#lossy.has(peer)) this.doubt(peer)
-        else this.dial(peer, this.#options.addressOf(peer)!).catch(() => {})
+        const address = this.#options.addressOf(peer)!
+        this.#returns.join(peer, () => this.#returnTo(peer, address)).catch(this.#options.onBug)
       } else if (isDrained) circuit.abort(new Error('the direct route has returned'))
       else for (const stream of streams) stream.dispatchEvent(new Event('superseded'))
     }

@@ -5,7 +5,13 @@ import { realClock } from '../../base/io/clock.ts'
 import { Series } from './route-probes.ts'
 
 /** `.` is answered after a round trip, `r` after a retransmission, and `x` never. */
-async function qualityOf(t: TestContext, pattern: string, rttMs: number, cleanCount?: number) {
+async function qualityOf(
+  t: TestContext,
+  pattern: string,
+  rttMs: number,
+  cleanCount?: number,
+  turnsMs: number[] = [],
+) {
   const outcomes = pattern[Symbol.iterator]()
   const probe = () =>
     new Promise<void>(resolve => {
@@ -16,7 +22,7 @@ async function qualityOf(t: TestContext, pattern: string, rttMs: number, cleanCo
   const quality = series.quality(cleanCount)
   for (let ms = 0; ms < 8000; ms += 100) {
     await setImmediate()
-    t.mock.timers.tick(100)
+    t.mock.timers.tick(turnsMs.shift() ?? 100)
   }
   return quality
 }
@@ -35,3 +41,9 @@ for (const [pattern, expected, cleanCount] of [
     t.mock.method(realClock, 'now', () => Date.now())
     for (const rttMs of [1, 430, 1500]) assert.equal(await qualityOf(t, pattern, rttMs, cleanCount), expected)
   })
+
+test('pauses of this thread are no loss', async t => {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] })
+  t.mock.method(realClock, 'now', () => Date.now())
+  assert.equal(await qualityOf(t, '', 100, undefined, [100, 100, 1100, 900]), 'clean')
+})

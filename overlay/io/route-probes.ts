@@ -31,6 +31,8 @@ export class Series {
   readonly #pace: Pace
   readonly #signal: AbortSignal
   readonly #sent: Sent[] = []
+  /** The longest pause of this thread, which may have delayed any probe. */
+  #pausedMs = 0
 
   constructor(probe: (signal: AbortSignal) => Promise<unknown>, pace: Pace, signal: AbortSignal) {
     this.#pace = pace
@@ -38,7 +40,7 @@ export class Series {
     const all = Array.from({ length: probeCount }, async (_, i) => {
       // A signal warns about its eleventh listener.
       const stop = AbortSignal.any([signal])
-      await delay(i * pace.everyMs, stop)
+      await this.#wait(i * pace.everyMs, stop)
       stop.throwIfAborted()
       const sent: Sent = { at: realClock.now() }
       this.#sent.push(sent)
@@ -53,14 +55,14 @@ export class Series {
   /** `clean` if the first `cleanCount` answers come without any loss. */
   async quality(cleanCount = probeCount): Promise<'clean' | 'fair' | 'lossy' | 'silent'> {
     const { everyMs, lateMs } = this.#pace
-    for (; !this.#signal.aborted; await delay(everyMs, this.#signal)) {
+    for (; !this.#signal.aborted; await this.#wait(everyMs, this.#signal)) {
       const now = realClock.now()
       const fastestMs = Math.min(...this.#sent.flatMap(({ tookMs }) => tookMs ?? []))
       if (fastestMs === Number.POSITIVE_INFINITY) {
         if (now - (this.#sent[0]?.at ?? now) > fastestMsMax) break
         continue
       }
-      const isLost = ({ at, tookMs = now - at }: Sent) => tookMs > fastestMs + lateMs
+      const isLost = ({ at, tookMs = now - at }: Sent) => tookMs > fastestMs + lateMs + this.#pausedMs
       const lostCount = this.#sent.filter(isLost).length
       const isTimely = this.#sent.map(one => one.tookMs !== undefined && !isLost(one))
       if (lostCount >= lossyCount) return 'lossy'
@@ -68,6 +70,12 @@ export class Series {
       if (lostCount + isTimely.filter(Boolean).length === probeCount) return 'fair'
     }
     return 'silent'
+  }
+
+  async #wait(ms: number, signal: AbortSignal): Promise<void> {
+    const dueAt = realClock.now() + ms
+    await delay(ms, signal)
+    this.#pausedMs = Math.max(this.#pausedMs, realClock.now() - dueAt)
   }
 }
 
