@@ -42,6 +42,8 @@ export class Shell {
       for (let text = ''; ;) {
         const { done, value = '' } = await this.#output!.next()
         text += value
+        // Splitting the whole text for each chunk would take quadratic time.
+        if (!done && !value.includes('\0')) continue
         const [output, code, rest] = text.split('\0')
         if (done) this.#child = undefined
         if (rest !== undefined && code === '0') return output!
