@@ -99,6 +99,8 @@ export class PrivateNetwork implements AsyncDisposable {
     })
     this.#children.push(child)
     this.sequencer = child
+    // The stop has handed the role over.
+    await this.command('network', 'take-over', '--data', this.sequencerData)
   }
 
   /** Starts another server of `inxt`, which ends with the network. */

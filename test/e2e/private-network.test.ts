@@ -200,7 +200,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
       })
   })
 
-  test('without the first server no page fails, and after a failover the next publication works', async t => {
+  test('without the first server no page fails, a change waits for the failover, and a publication works', async t => {
     const [, publish, read] = await guide('Publish')
     const reading = new AbortController()
     const pages: string[] = []
@@ -220,12 +220,12 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
     await bed.partition([[1]])
     await run(first, 'kill -9 $(cat /run/edge.pid); rm -rf /var/lib/inxt /etc/inxt')
     await run(laptop, 'echo three >site/index.html')
-    const refusal = await run(laptop, 'inxt name register other', { code: 2 })
-    assert.match(refusal, /the sequencer 198\.18\.0\.1 does not answer[\s\S]*inxt network take-over/)
-    let text = refusal
+    const waiting = run(laptop, 'inxt name register other')
+    waiting.catch(() => {})
+    let text = ''
     for (const command of await commandsIn('operating/running-it.md', 'Sequencer failover'))
       text += await run(third, command)
-    t.diagnostic(text)
+    t.diagnostic(text + (await waiting))
     assert.equal(records.size, 4)
     await run(laptop, publish!)
     await until('the new version is read', 120_000, async () => pages.at(-1) === 'three\n' || undefined)

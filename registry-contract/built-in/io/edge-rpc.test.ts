@@ -65,3 +65,21 @@ test('a request above the rate limit of an edge is repeated until the edge reads
   await assert.rejects(rpc.call('eth_blockNumber', []), { code: 'access/denied' })
   assert.deepEqual(codes, [])
 })
+
+test('a transaction waits for a failover, and an attempt that may take effect is never denied later', async t => {
+  const refusals = [
+    { what: 'not confirmed', details: { isFailover: true, mayTakeEffect: true } },
+    { what: 'Nothing was changed', details: { isFailover: true } },
+    { what: 'Nothing was changed' },
+  ]
+  const server = createPinnedServer((_, response) => {
+    const body = JSON.stringify({ code: 'chain/unreachable', ...refusals.shift() })
+    response.writeHead(503, { connection: 'close' }).end(body)
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close())
+  const httpPort = (server.address() as AddressInfo).port
+  const rpc = new EdgeRpc(edgeUrls([{ peerKey: server.peerKey, address: '127.0.0.1', httpPort }]))
+  await assert.rejects(rpc.call('eth_sendRawTransaction', ['0x']), /not confirmed/)
+  assert.deepEqual(refusals, [])
+})

@@ -74,9 +74,17 @@ export class EdgeRpc implements Rpc {
 
   /** A transaction that is sent twice takes effect once. */
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
-    const mayPass = (error: unknown): boolean =>
-      isFault(error) && error.details?.['isFailover'] === true && !this.#closed.signal.aborted
-    return retry({ withinMs: failoverWaitMs, pauseMs: 250 }, () => this.#request(method, params), mayPass)
+    // The error of a later attempt may say that nothing was changed.
+    let unconfirmed: Fault | undefined
+    const mayPass = (error: unknown): boolean => {
+      if (!isFault(error) || error.details?.['isFailover'] !== true) return false
+      if (error.details['mayTakeEffect'] === true) unconfirmed = error
+      return !this.#closed.signal.aborted
+    }
+    const rules = { withinMs: failoverWaitMs, pauseMs: 250 }
+    return retry(rules, () => this.#request(method, params), mayPass).catch(error => {
+      throw isFault(error) ? (unconfirmed ?? error) : error
+    })
   }
 
   #request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {

@@ -37,9 +37,11 @@ export function isSuccessor({ copy, exchange, self }: Omit<Parts, 'without'>): b
 export function isFailoverNear({ copy, exchange, self }: Omit<Parts, 'without'>): boolean {
   const isUp = (key: string): boolean =>
     key === self || (exchange.isAnswering(key) && !exchange.isSilent(key))
+  const [{ sequencer }, witnesses] = [copy.term, witnessKeys(copy)]
+  if (!witnesses.every(isUp) || exchange.splits().length > 0) return false
   if (copy.isTakenOver) return isUp(copy.promise.sequencer)
-  const { sequencer } = copy.term
-  if (successorOf({ copy, exchange }) === undefined || !witnessKeys(copy).every(isUp)) return false
+  const obstacleAt = (key: string) => (key === self ? exchange.witnessObstacle() : exchange.obstacleAt(key))
+  if (successorOf({ copy, exchange }) === undefined || witnesses.some(obstacleAt)) return false
   if (exchange.resigns(sequencer)) return true
   const isSilent = sequencer !== self && exchange.isSilent(sequencer) && exchange.catchUp.hasHeard(sequencer)
   const leftMs = exchange.untilGoneMs()

@@ -197,7 +197,8 @@ export class Replica {
     return this.#send(transaction, dryRun, mayForward).catch(error => {
       const isFailover = compareTerms(this.#copy.term, term) !== 0 || this.#isFailoverNear()
       if (!isFault(error, 'chain/unreachable') || !isFailover) throw error
-      throw new Fault(error.code, error.message, { ...error, details: { isFailover } })
+      const mayTakeEffect = error.message.includes(unconfirmed)
+      throw new Fault(error.code, error.message, { ...error, details: { isFailover, mayTakeEffect } })
     })
   }
 

@@ -88,7 +88,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     const [first, second] = b.peerKey < c.peerKey ? [b, c] : [c, b]
     const kept = await change(a)
     const handingOver = a.replica.handOver(never)
-    const meeting = change(second).catch(error => assert.deepEqual(error.details, { isFailover: true }))
+    const meeting = change(second).catch(error => assert.equal(error.details.isFailover, true))
     await Promise.all([handingOver, meeting])
     assert.equal(a.copy.term.sequencer, first.peerKey)
     await a.stop()
@@ -120,7 +120,10 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     for (const { times } of [b, c]) Object.assign(times, { goneMs: 60_000, patienceMs: 1 })
     await a.stop()
     await hasText(b, /sequencer 192.0.2.1 does not answer/)
-    await assert.rejects(change(b), { code: 'chain/unreachable', details: { isFailover: true } })
+    await assert.rejects(change(b), {
+      code: 'chain/unreachable',
+      details: { isFailover: true, mayTakeEffect: false },
+    })
     await c.stop()
     await hasText(b, /If all their servers/)
     await assert.rejects(change(b), { code: 'chain/unreachable', details: undefined })
