@@ -24,8 +24,14 @@ const sightingsMax = 200
 /** Faults of servers that concern every site, and whose texts name none. */
 const sharedKinds = ['edge', 'route', 'link', 'slow', 'probes', 'ipv6', 'disk', 'twin', 'changes']
 
-/** Faults that no loss of the network explains. */
-const localKinds = ['disk', 'space', 'damage', 'repaired', 'file', 'sandbox', 'engine', 'limit', 'jump']
+/** What an edge without a network sees: of the other edges, and of everything else. */
+const cutOffKinds = {
+  edges: ['edge', 'route', 'changes'],
+  others:
+    'origin record service application errors pages stale probes slow ipv6 delegation partner webhook'.split(
+      ' ',
+    ),
+}
 /** Edges notice the beginning and the end of one event up to this far apart. */
 const noticeMs = { begin: 15_000, end: 60_000 }
 
@@ -151,10 +157,12 @@ function withoutContradicted(rows: PastProblem[]): PastProblem[] {
       seenByOne.some(row => row.edge === witness && row.seenBy[0] === outage.edge && isDuring(row, outage))
     return witnesses.length >= 2 && witnesses.every(blamesAlone)
   })
+  // An outage that came and went also spans times in which the edge had its network.
+  const explains = (outage: PastProblem, { kind }: PastProblem): boolean =>
+    cutOffKinds.edges.includes(kind) || (outage.times === 1 && cutOffKinds.others.includes(kind))
   const isSymptom = (row: PastProblem): boolean =>
     !isOwnOutage(row) &&
-    !localKinds.includes(row.kind) &&
-    cutOff.some(outage => outage.edge === row.seenBy[0] && isDuring(row, outage))
+    cutOff.some(outage => outage.edge === row.seenBy[0] && explains(outage, row) && isDuring(row, outage))
   return rows.filter(row => !isSymptom(row))
 }
 
