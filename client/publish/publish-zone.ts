@@ -33,7 +33,6 @@ export interface ZoneFiles {
   readonly zone: string
   /** File with the presigned addresses, if any. */
   readonly places: string | undefined
-  /** Is published with the files, and has no file on this machine. */
   readonly replaced?: ReplacedRecords | undefined
 }
 

@@ -250,7 +250,7 @@ export class PublicationTarget {
 
   /** Compares with a local copy in place of the file that cannot be read. */
   useCopy(file: PublishedFile): void {
-    this.#served = { sets: file.sets, file }
+    this.#served = { sets: file.sets, file, history: file.replaced }
   }
 
   /** Fault content/missing. */

@@ -1,14 +1,14 @@
 // Signs an owner's master file, publishes it on every live edge, and repeats that when needed.
 //
-// The published files lie beside the master file (FILE.signed, FILE.places), so a later run can decide whether anything
-// has to be done.
+// The published files lie beside the master file (FILE.signed, FILE.places, FILE.signed.replaced), so a later run can
+// decide whether anything has to be done.
 
 import { existsSync } from 'node:fs'
 import { mkdtempDisposable, readFile, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
-import { fileLimits, readTextFile, readWholeFile, writeWhole } from '../../base/io/file.ts'
+import { fileLimits, readOptionalText, readTextFile, readWholeFile, writeWhole } from '../../base/io/file.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -23,6 +23,7 @@ import { createZone } from '../../resolver/zone/build-zone.ts'
 import { canHaveAddresses } from '../../resolver/zone/domain-zone.ts'
 import { readZoneFile } from '../../resolver/zone/io/zone-file-with-includes.ts'
 import { parsePublishedFile } from '../domains/published-file.ts'
+import { parseReplaced, replacedFileName, replacedText } from '../domains/replaced-records.ts'
 import { askServers } from '../domains/scan-zone.ts'
 import { nowInS, timeText, zoneOf } from '../domains/zone-keys.ts'
 import { RegisteredKeys } from '../edges/registered-keys.ts'
@@ -142,7 +143,9 @@ async function useOwnCopy(
 ): Promise<void> {
   const files = filesOf(request)
   if (![files.zone, files.places ?? files.zone].every(existsSync)) return
-  const root = await rootOfFiles(files)
+  const text = await readOptionalText(replacedPath(files))
+  const replaced = text === undefined ? [] : parseReplaced(text)
+  const root = await rootOfFiles({ ...files, replaced })
   if (root !== target.root) {
     // Only signing gives each version a serial of its own.
     if (request.asIs) return
@@ -151,7 +154,7 @@ async function useOwnCopy(
     if (served.some(other => other !== serial)) return
   }
   onWarning(`The published zone cannot be read, so it is compared with ${files.zone}.`)
-  target.useCopy(parsePublishedFile(root, await readWholeFile(files.zone, fileLimits.large)))
+  target.useCopy({ ...parsePublishedFile(root, await readWholeFile(files.zone, fileLimits.large)), replaced })
 }
 
 async function serialAt({ address, dnsPort }: NetworkEdge, apex: Name): Promise<number | undefined> {
@@ -223,8 +226,14 @@ async function publish(
     isServed: target.isServed,
   }
   const replaced = target.replacedBy(records)
-  return { ...(await publishZone({ ...files, replaced }, name, at, steps)), signed }
+  const publication = await publishZone({ ...files, replaced }, name, at, steps)
+  // Only `useOwnCopy` needs the file, and a zone that was signed elsewhere may be in a read-only folder.
+  if (replaced.length > 0 || existsSync(replacedPath(files)))
+    await writeWhole(replacedPath(files), replacedText(replaced)).catch(withoutFault)
+  return { ...publication, signed }
 }
+
+const replacedPath = ({ zone }: ZoneFiles): string => `${zone}.${replacedFileName}`
 
 async function openSession(request: ZoneFileRequest): Promise<PublishSession> {
   const { network, onWarning = () => {}, onDifference = () => {} } = request

@@ -538,7 +538,12 @@ describe('operations of the dashboard', () => {
     await publishWith(formerHost, newMx)
     assert.equal(await keepZoneFile(request), undefined)
     await publishWith(formerHost, newMx, 'note 60 TXT between')
-    await assert.rejects(publishWith(newMx), { code: 'dns/drops-mail', message: /former records until/ })
+    const refusal = { code: 'dns/drops-mail', message: /former records until/ }
+    await using chain = await openChainFor({ data: team.edges[0]!.data })
+    const names = new NameTransactions({ wallet: ada, addresses: chain.addresses })
+    await names.setZonehash('mail', `0xe30101701220${'11'.repeat(32)}`)
+    assert.equal((await keepZoneFile(request))?.edges.length, 1, 'the own copy replaces a lost version')
+    await assert.rejects(publishWith(newMx), refusal)
   })
 
   test('scaling publishes the new number, and fails if no machine runs the application', async () => {
