@@ -276,6 +276,12 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       mimeType: 'text/plain',
       buffer: Buffer.from(text),
     })
+    const release = async (): Promise<void> => {
+      await confirm(owner, 'Release', { [`Type ${reverseZone} to confirm`]: reverseZone }, 'Release')
+      await owner.getByRole('dialog').getByText('so this is offline now').waitFor()
+      await click('Close')
+      await rowOf(owner, 'parked.test').waitFor()
+    }
     const mail = '@ 300 MX 10 mx.example.net.\n@ 300 TXT "v=spf1 mx -all"\n'
     const names = [
       'mail',
@@ -315,16 +321,14 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await inspectWithPhone(owner, 'domains')
     await owner.getByRole('link', { name: reverseZone }).click()
     await rowOf(owner, 'PTR').first().waitFor()
-    await confirm(owner, 'Release', { [`Type ${reverseZone} to confirm`]: reverseZone }, 'Release')
-    await rowOf(owner, 'parked.test').waitFor()
+    await release()
     const reverseLink = owner.getByRole('link', { name: reverseZone })
     assert.equal(await reverseLink.count(), 0)
     await inspectWithPhone(owner, 'released-domains')
     await confirm(owner, 'Restore', {}, 'Restore')
     await reverseLink.click()
     await rowOf(owner, 'PTR').first().waitFor()
-    await confirm(owner, 'Release', { [`Type ${reverseZone} to confirm`]: reverseZone }, 'Release')
-    await rowOf(owner, 'parked.test').waitFor()
+    await release()
 
     const resolver = new Resolver()
     resolver.setServers([`${edge.address}:15353`])
