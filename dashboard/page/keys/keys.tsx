@@ -45,6 +45,12 @@ const views = [
 const validFirst = (keys: readonly ListedKey[]): ListedKey[] =>
   [...keys].sort((a, b) => Number(b.state === 'valid') - Number(a.state === 'valid'))
 
+/** A new key takes over the row of the one that it replaces, so that a click during a reload still opens its dialog. */
+function rowKeyOf(listed: ListedKey): string {
+  const { name, kind, state, account, madeBy, madeAt } = listed
+  return state === 'valid' ? `${name} ${kind} ${madeBy} ${sitesText(listed)}` : `${name} ${account} ${madeAt}`
+}
+
 export function Keys() {
   const { rights } = useVisitor().visitor!
   const [hasEnded, setEnded] = useState(false)
@@ -74,7 +80,7 @@ export function Keys() {
                 empty={empty}
               >
                 {validFirst(keys).map(one => (
-                  <KeyRow key={`${one.name} ${one.account} ${one.madeAt}`} listed={one} rights={rights} />
+                  <KeyRow key={rowKeyOf(one)} listed={one} rights={rights} />
                 ))}
               </Table>
             </>
