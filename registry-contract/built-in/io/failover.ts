@@ -35,8 +35,8 @@ export function isSuccessor({ copy, exchange, self }: Omit<Parts, 'without'>): b
 
 /** Returns whether the edges are about to have another sequencer without a person's help. */
 export function isFailoverNear({ copy, exchange, self }: Omit<Parts, 'without'>): boolean {
-  const isUp = (key: string): boolean =>
-    key === self || (exchange.isAnswering(key) && !exchange.isSilent(key))
+  // Witnesses seldom talk while changes can be made, so only a failed request counts against one.
+  const isUp = (key: string): boolean => key === self || !exchange.isSilent(key)
   const [{ sequencer }, witnesses] = [copy.term, witnessKeys(copy)]
   if (!witnesses.every(isUp) || exchange.splits().length > 0) return false
   if (copy.isTakenOver) return isUp(copy.promise.sequencer)

@@ -117,9 +117,9 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
   test('a change is to be sent again only while a failover can follow', async () => {
     const c = await network.addEdge(a)
     await level(a, b, c)
-    for (const { times } of [b, c]) Object.assign(times, { goneMs: 60_000, patienceMs: 1 })
     await a.stop()
-    await hasText(b, /sequencer 192.0.2.1 does not answer/)
+    await assertNoFailover(b)
+    Object.assign(b.times, { goneMs: 60_000, patienceMs: 1 })
     await assert.rejects(change(b), {
       code: 'chain/unreachable',
       details: { isFailover: true, mayTakeEffect: false },
