@@ -5,7 +5,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { ownEdgeEndpoint } from '../../base/io/own-edge.ts'
-import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { isEdgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -108,8 +108,11 @@ async function change(
 /** A server that was restored at a new address has the zones, but registers only after the lost ones are removed. */
 async function edgesWithLogs(chain: OpenChain): Promise<EdgeEndpoint[]> {
   const edges = await edgesInRegistry(chain)
-  const own = isPrivateNetwork(chain.addresses) ? ownEdgeEndpoint() : undefined
-  return own === undefined || edges.some(({ address }) => address === own.address) ? edges : [...edges, own]
+  const own = isEdgeUrls(chain.rpc.url) ? ownEdgeEndpoint() : undefined
+  if (own === undefined || edges.some(({ address }) => address === own.address)) return edges
+  // No other edge knows the new address, so only this one can have answered for the chain there.
+  const peerKey = parseEdgeUrls(chain.rpc.url).find(({ address }) => address === own.address)?.peerKey
+  return edges.map(edge => (edge.peerKey === peerKey ? { ...own, peerKey } : edge))
 }
 
 /** Collects what `read` finds in the log of each domain. */
