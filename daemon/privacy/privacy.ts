@@ -28,7 +28,7 @@ interface Parts {
   readonly access: SiteAccess
   readonly content: ContentPart
   readonly otherVersions: VersionsPart
-  readonly zones: Pick<OwnerZones, 'roots' | 'sitesOf'>
+  readonly zones: Pick<OwnerZones, 'roots' | 'sitesOf' | 'onChange'>
   readonly isRestricted: (label: string) => boolean
 }
 
@@ -87,6 +87,8 @@ export function openPrivacy({
   })
   network.onChange(() => versions.changed())
   otherVersions.onNote(() => versions.changed())
+  // The log of a domain names a zone file without any change of the chain.
+  for (const source of [logs, zones]) source.onChange(() => versions.changed())
   const rights = openContentRights({
     log,
     siteBytesMax,
