@@ -99,7 +99,16 @@ test('one change cannot both move the mail and give its host to a site', () => {
   replace(`@ 14400 MX 0 @|${server}`, `${mail}|${server}`)()
   replace(`${mail}|${server}`, `${mail}|${site}`)()
   const invented = '@ 60 MX 0 _dc-mx|_dc-mx 60 A 192.0.2.1'
-  replace(`${invented}|_imaps._tcp 60 SRV 0 0 993 @|${server}`, `${mail}|${site}`)()
+  const atProvider = `${invented}|_imaps._tcp 60 SRV 0 0 993 @|${server}`
+  requireServedMailKept(changeOf(atProvider, `${mail}|${site}`), [], setsOf(atProvider))
+})
+
+test('one change cannot both move the mail and remove its host', () => {
+  const before = '@ 14400 MX 0 old|old 60 A 192.0.2.9'
+  assert.throws(() => requireServedMailKept(changeOf(before, mail), setsOf(before)), {
+    message: /present MX record .* 14400 s.* old.example.com would have no address/,
+  })
+  requireServedMailKept(changeOf(before, `${mail}|old 60 CNAME mail`), setsOf(before))
 })
 
 test('each version of a zone file carries the replaced MX record until its TTL is over', () => {

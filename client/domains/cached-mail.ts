@@ -10,6 +10,8 @@ import type { ReplacedRecords } from './replaced-records.ts'
 import { timeText } from './zone-keys.ts'
 
 const minuteMs = 60_000
+const unguarded =
+  'A later change could then end a mail host that resolvers still use, so nothing was changed.'
 
 /** Checks the records that the changes in `history` have replaced. Fault dns/drops-mail. */
 export function requireFormerMailKept(change: MailChange, history: ReplacedRecords, now: number): void {
@@ -46,6 +48,7 @@ export function requireSettledMx(change: MailChange, history: ReplacedRecords, n
     throw refusal(
       `the ${nameOf(change, changed)} differs from that of the published zone file`,
       'Keep the published record for now, and change it afterwards.',
+      unguarded,
     )
   const cached = cachedSets(change, history, now).filter(({ set }) => set.type === 'MX')
   if (cached.length === 0) return
@@ -53,6 +56,7 @@ export function requireSettledMx(change: MailChange, history: ReplacedRecords, n
   throw refusal(
     `resolvers may have the MX records of an earlier zone file until ${time}`,
     `Repeat this change from ${time} on.`,
+    unguarded,
   )
 }
 
@@ -74,14 +78,18 @@ function replacedSets(change: MailChange, served: readonly RecordSet[]): RecordS
 }
 
 /**
- * Checks a change that gives a host to a site against `served`, the records that resolvers get until then, from the
- * edges or from the previous provider. Fault dns/drops-mail.
+ * Checks a change that ends a server against the records that resolvers get until then, from the edges (`own`) or from
+ * the previous provider. Fault dns/drops-mail.
  */
-export function requireServedMailKept(change: MailChange, served: readonly RecordSet[]): void {
-  const replaced = replacedSets(change, served)
+export function requireServedMailKept(
+  change: MailChange,
+  own: readonly RecordSet[],
+  elsewhere: readonly RecordSet[] = [],
+): void {
+  const replaced = replacedSets(change, [...own, ...elsewhere])
   if (replaced.length === 0) return
-  // Providers invent hosts for mail, which no export has. So a host that only disappears is no reason to refuse.
-  const names = new Set(change.after.map(({ name }) => name))
+  // Providers invent hosts for mail, which no export has. So it is no reason to refuse that one of theirs disappears.
+  const names = new Set([...change.after, ...own].map(({ name }) => name))
   const gone = change.before.filter(({ name, type }) => !names.has(name) && addressKinds.includes(type))
   const after = [...change.after, ...gone]
   const harm = harmWith({ ...change, after }, replaced)
@@ -138,6 +146,10 @@ function harmOf(change: MailChange): string | undefined {
   }
 }
 
-function refusal(what: string, hint: string): Fault {
-  return new Fault('dns/drops-mail', what, { hint, terminalHint: 'Or use --drop-mx to accept that.' })
+function refusal(what: string, hint: string, meaning?: string): Fault {
+  return new Fault('dns/drops-mail', what, {
+    meaning,
+    hint,
+    terminalHint: 'Or use --drop-mx to accept that.',
+  })
 }

@@ -18,6 +18,8 @@ export interface MailChange {
   readonly before: readonly RecordSet[]
   readonly after: readonly RecordSet[]
   readonly network?: { readonly suffix: string; readonly edges: readonly { readonly address: string }[] }
+  /** Names that a zone file gives the addresses of edges, beside those of the website. */
+  readonly siteNames?: readonly string[] | undefined
   /** Whether commands change the records. Otherwise they come from a file or a server. */
   readonly isEdit?: boolean
 }
@@ -127,12 +129,14 @@ function brokenMail(
 
 /** A website moves to another provider by an alias, and to the edges by their addresses. Neither moves its mail. */
 function leavesWithWebsite(
-  { network }: MailChange,
+  { network, siteNames = [] }: MailChange,
   apex: Name,
   former: Destination | undefined,
   now: Destination,
 ): boolean {
-  if (former?.kind !== 'addresses' || !now.path.some(host => isWebsite(host, apex))) return false
+  const isSite =
+    now.path.some(host => isWebsite(host, apex)) || now.sets.some(({ name }) => siteNames.includes(name))
+  if (former?.kind !== 'addresses' || !isSite) return false
   const isEdge = (server: string): boolean =>
     network?.edges.some(({ address }) => address === server) === true
   return now.kind === 'foreign' || (now.servers.some(isEdge) && !former.servers.some(isEdge))

@@ -25,6 +25,7 @@ import { claimsBeside } from './subdomains.ts'
 interface ChangingZone extends Pick<DomainSession, 'domain' | 'owner' | 'chain'> {
   readonly network: { readonly suffix: string; readonly edges: readonly NetworkEdge[] }
   readonly key?: DomainSession['key']
+  readonly siteNames?: MailChange['siteNames']
 }
 
 const zonesAtOnce = 8
@@ -38,16 +39,16 @@ export async function requireMailInZone(
   parent: Parent | undefined,
   after: readonly RecordSet[],
 ): Promise<void> {
-  const { domain, network } = zone
+  const { domain, network, siteNames } = zone
   requireReadable(domain, file, uncheckedMail)
   const elsewhere = parent ? await mailElsewhere(domain, parent) : []
   const before = [...sets, ...elsewhere]
-  const change = { domain, network, before, after }
+  const change = { domain, network, siteNames, before, after }
   requireMailKept(change)
   await requireMailOfOthers(zone, before, after)
   if (endedServers(change).size === 0) return
   const isServed = parent === undefined || mayBeServed(parent)
-  requireServedMailKept(change, isServed ? before : elsewhere)
+  requireServedMailKept(change, isServed ? sets : [], elsewhere)
   if (isServed) requireFormerMailKept(change, history, Date.now())
 }
 
@@ -78,12 +79,17 @@ export async function requireCachedMailKept(
   if (log !== draft.log) return
   try {
     requireFormerMailKept(change, log.changes, Date.now())
+    requireServedMailKept(change, change.before)
   } catch (error) {
     if (mayBeServed(await askParent(zone.answering, log.id))) throw error
   }
   const isRemoval = draft.writes().every(({ after }) => after.length === 0)
   if (isRemoval || draft.entriesOf('@', 'MX').length === 0) return
-  requireServedMailKept(change, await mailElsewhere(change.domain, await askParent(zone.answering, log.id)))
+  requireServedMailKept(
+    change,
+    [],
+    await mailElsewhere(change.domain, await askParent(zone.answering, log.id)),
+  )
 }
 
 /**
@@ -95,8 +101,8 @@ export async function requireMailOfOthers(
   before: readonly RecordSet[],
   after: readonly RecordSet[],
 ): Promise<void> {
-  const { domain, network, key } = zone
-  const ended = key === undefined ? endedServers({ domain, network, before, after }) : undefined
+  const { domain, network, siteNames, key } = zone
+  const ended = key === undefined ? endedServers({ domain, network, siteNames, before, after }) : undefined
   if (!ended?.size) return
   const chain = await zone.chain()
   const claims = (await claimsBeside(zone).catch(withoutFault)) ?? []

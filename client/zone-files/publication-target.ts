@@ -259,7 +259,11 @@ export class PublicationTarget {
   }
 
   /** Reports what `records` change. Faults: dns/drops-mail, dns/bogus, content/missing. */
-  async check(records: readonly ResourceRecord[], dropsMail: boolean): Promise<void> {
+  async check(
+    records: readonly ResourceRecord[],
+    siteHosts: readonly Name[],
+    dropsMail: boolean,
+  ): Promise<void> {
     const domain = this.#domain
     const parent = this.#parent
     const after = setsOfRecords(records, this.apex)
@@ -277,7 +281,8 @@ export class PublicationTarget {
     const { chain, live, name } = this.#site
     const { owner } = this.#claimed?.claim ?? (await readName(chain.reader, chain.addresses, name))
     const network = { suffix: chain.addresses.suffix, edges: live }
-    const zone = { domain, owner, network, chain: async () => chain }
+    const siteNames = siteHosts.map(host => relativeName(host, this.apex))
+    const zone = { domain, owner, network, siteNames, chain: async () => chain }
     if (!dropsMail) await requireMailInZone(zone, this.#served, parent, after)
     if (parent === undefined) return
     const keys = keysIn(after) ?? []

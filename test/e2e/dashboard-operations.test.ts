@@ -535,6 +535,10 @@ describe('operations of the dashboard', () => {
     }
     const [formerHost, newMx] = ['old 60 A 192.0.2.25', '@ 60 MX 10 mail.example.test.']
     await publishWith(formerHost, '@ 3600 MX 10 old')
+    const toEdges = publishZoneFile({ ...request, hosts: ['@', 'old'] })
+    await assert.rejects(toEdges, /old.mail.cdn.test would have the addresses of edges/)
+    assert.equal(await keepZoneFile(request), undefined, 'a refusal leaves the signed file as it was')
+    await assert.rejects(publishWith(newMx), /resolvers keep the present MX record/)
     await publishWith(formerHost, newMx)
     assert.equal(await keepZoneFile(request), undefined)
     await publishWith(formerHost, newMx, 'note 60 TXT between')
