@@ -18,6 +18,7 @@ import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away } from './suffer.ts'
 import { hostOf, type Site } from './team.ts'
 import { absence } from './troubles.ts'
+import { rolled } from './zone-actions.ts'
 
 export const theftEvents: Steps = {
   'a server is stolen': alone(3, async soak => {
@@ -91,6 +92,7 @@ async function requireNewTlsKey(soak: Soak, site: Site, old: X509Certificate): P
   const { bed, world, edges } = soak.network
   const replace = () => soak.as<ReplacedKeys>(soak.team.administrators[0]!, 'network replace-keys --yes')
   const { outcomes, exposure } = await soak.insist(replace)
+  for (const zone of soak.team.zones) rolled.add(zone)
   for (const { kind, subject, state } of outcomes) soak.log(`    ${kind} ${subject}: ${state}`)
   if (exposure.unread.length > 0) throw new Violation(13, `the secrets of ${exposure.unread} are not listed`)
   const statusOf = async ({ serialNumber }: X509Certificate): Promise<string> => {

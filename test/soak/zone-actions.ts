@@ -140,7 +140,7 @@ async function addZone(soak: Soak, name: string, parent?: Zone): Promise<unknown
 /** The DS record of each zone at the first use of its keys. */
 const knownDs = new WeakMap<Zone, string>()
 /** A rollover takes longer than a run, so a zone begins only one. */
-const rolled = new WeakSet<Zone>()
+export const rolled = new WeakSet<Zone>()
 
 async function useKeys(soak: Soak, zone: Zone): Promise<void> {
   const sign = (option = '') =>
