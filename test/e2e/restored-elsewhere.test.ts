@@ -20,10 +20,10 @@ before(async () => {
 after(() => stack.disposeAsync())
 
 test("a zone file that a domain's log names can be read back at once", async () => {
-  const { folder, edges } = network
+  const { folder, invitation } = network
   const pooled = withCommandPool(network, stack)
-  const run = async (line: string) =>
-    outputOf(await pooled.run('server', `${line} --data ${edges[0]!.data}`), line)
+  const run = (line: string) => pooled.json('ada', line)
+  await run(`network join ${invitation} --as ada`)
   const records = '@ 60 SOA a.ns.cdn.test. hostmaster 1 60 60 60 60\n@ 60 NS a.ns.cdn.test.\n'
   await mkdir(join(folder, 'site'))
   await writeFile(join(folder, 'site', 'index.html'), 'shop')
@@ -31,7 +31,8 @@ test("a zone file that a domain's log names can be read back at once", async () 
   await run('publish site shop --yes')
   await run('domain claim shop.test shop --yes')
   await run('domain dns set shop.test note TXT first')
-  for (const text of ['second', 'third', 'fourth']) {
+  // Each edge is right the first time that it is asked.
+  for (const text of ['second', 'third', 'fourth', 'fifth', 'sixth']) {
     await writeFile(join(folder, 'shop.zone'), `${records}note 60 TXT ${text}\n`)
     await run('domain zone publish shop.zone shop --zone shop.test --keys keys --replace-records')
   }
