@@ -13,8 +13,10 @@ export interface Cdn {
   readonly servers: readonly Host[]
   /** A name whose answers contain all servers. */
   readonly roundRobin?: string
-  /** Stops the server gracefully, and starts it again. */
-  restart?(server: Host): Promise<void>
+  /** Stops the server gracefully, and starts it again after `downMs`. */
+  restart?(server: Host, downMs?: number): Promise<void>
+  /** Lets the process run for only 15 ms of each 100. */
+  starve?(server: Host, forMs: number): Promise<void>
   /** Kills the process that serves, and leaves its restart to its supervisor. */
   crash?(server: Host): void
   /** Has the files of the site in its folder `site`. */

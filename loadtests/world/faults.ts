@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
-import { breakRoute } from '../../test/bed/link-faults.ts'
+import { breakRoute, losePackets } from '../../test/bed/link-faults.ts'
 import { addressTtlS, type Cdn, data, download, type Resource, serverIn, untilServed } from './cdn.ts'
 import type { City } from './cities.ts'
 import { privateNetworkWithService } from './private-network.ts'
@@ -69,6 +69,19 @@ const faults: readonly Fault[] = [
       label: 'last failed visit, s (aim: 10)',
       figureOf: ({ visits }) => lastFailureS(visits),
       isMet: atS => atS <= 10,
+    },
+  },
+  {
+    name: 'lossy-route',
+    note: `The route between ${homeCity} and ${faultyCity} loses half its packets each way, for ${faultS} s.`,
+    inject({ bed }, cdn) {
+      losePackets(bed, [serverIn(cdn, homeCity).machine], [serverIn(cdn, faultyCity).machine], 50)
+      return seconds(faultS)
+    },
+    aim: {
+      label: 'last failed visit, s (aim: 15)',
+      figureOf: ({ visits }) => lastFailureS(visits),
+      isMet: atS => atS <= 15,
     },
   },
   {

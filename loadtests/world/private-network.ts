@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { dirname, join } from 'node:path'
+import { delay } from '../../base/io/clock.ts'
 import { invitationFor, resumePrivateEdge, runInxt, startPrivateEdge } from '../../test/harness/launcher.ts'
 import { outputOf, type Started, stopProcess } from '../../test/harness/processes.ts'
 import { type Cdn, type CdnKind, page } from './cdn.ts'
@@ -74,8 +75,17 @@ async function startNetwork(
     owner,
     inxt,
     ...(service && { crash: service.crash }),
-    async restart(host) {
+    async starve(host, forMs) {
+      const { child } = edges.get(host)!
+      for (const endAt = performance.now() + forMs; performance.now() < endAt; await delay(15)) {
+        child.kill('SIGSTOP')
+        await delay(85)
+        child.kill('SIGCONT')
+      }
+    },
+    async restart(host, downMs = 0) {
       await stopProcess(edges.get(host)!.child, 'SIGTERM')
+      await delay(downMs)
       edges.set(host, world.stack.use(await resumePrivateEdge(dataOf(host), launchOn(host))))
     },
   }

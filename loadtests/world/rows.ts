@@ -2,6 +2,7 @@
 
 import { edges, faultRows } from './faults.ts'
 import { fullDiskRow } from './full-disk.ts'
+import { sequencerRow, starvedRow } from './harmless-events.ts'
 import { oceanRow } from './ocean.ts'
 import { placementRow } from './placement.ts'
 import { restartRow } from './restart.ts'
@@ -12,7 +13,7 @@ import { steeringRow } from './steering.ts'
 const asia = ['Bangalore', 'Tokyo', 'Sydney'] as const
 
 /** The rows of `--row faults`. */
-export const rowsOfFaults: readonly Row[] = [...faultRows, fullDiskRow]
+export const rowsOfFaults: readonly Row[] = [...faultRows, fullDiskRow, starvedRow, sequencerRow]
 
 export const rows: readonly Row[] = [
   steeringRow('continents', 'three edges', edges, [
