@@ -45,6 +45,7 @@ export async function openReports(
     reputation,
     content,
     problems: health.problems,
+    hasVisitors: core.clients.hasVisitors,
     isPrivate,
   })
   const watch = new Watch(context, {

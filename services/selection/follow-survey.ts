@@ -6,6 +6,7 @@ import { startInterval } from '../../base/io/interval.ts'
 import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { publicNetwork } from '../../resolver/selection/client-network.ts'
+import { VisitorRate } from '../../resolver/selection/visitor-rate.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { createReport, hasNews, rttMsMax } from './edge-report.ts'
@@ -31,6 +32,8 @@ export interface Surveyor {
   place(): Place | undefined
   /** Records the round trip of a handshake with a client at `address`, in the notation of sockets. */
   rttMeasured(address: string, rttMs: number): void
+  /** Whether handshakes of visitors arrive about as often as usual. */
+  hasVisitors(): boolean
   /** Returns the median round trip between this edge and the visitors of a country. */
   roundTripTo(country: string): number | undefined
 }
@@ -93,6 +96,7 @@ export async function followSurvey(
   const place = (): Place | undefined =>
     (survey().get(self) ?? claimOf(settings['edge.address'], own, locate))?.place
   const ownAddresses = memoize(serving, all => new Set(all.flatMap(({ address, ipv6 }) => [address, ipv6])))
+  const rate = new VisitorRate()
   return {
     survey,
     place,
@@ -100,9 +104,11 @@ export async function followSurvey(
       // Commands on the servers are no visitors.
       if (ownAddresses().has(address.replace(/^::ffff:/, ''))) return
       const client = publicNetwork(address)?.octets
+      if (client) rate.add(realClock.now())
       const area = client && locate(client)?.area
       if (client && area && rttMs > 0 && rttMs < rttMsMax) times.add(area, client, rttMs)
     },
+    hasVisitors: () => rate.isUsual(realClock.now()),
     roundTripTo: country => times.countryMs(country),
   }
 }

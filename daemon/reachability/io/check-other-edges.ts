@@ -34,6 +34,7 @@ import { type ComparisonParts, comparePaths } from '../../../services/reachabili
 import { reportQuietSites } from '../../../services/reachability/io/report-quiet-sites.ts'
 import { openSavedVerdicts } from '../../../services/reachability/io/saved-verdicts.ts'
 import type { Reputation } from '../../../services/reputation/reputation.ts'
+import { excuseRelayed } from './excuse-relayed.ts'
 import { EdgeProber } from './probe-edge.ts'
 import { ipv6EdgesMin, ipv6Prober } from './probe-ipv6.ts'
 
@@ -56,6 +57,7 @@ export interface Reachability {
 interface Parts extends ComparisonParts {
   readonly reputation: Reputation
   readonly problems: Problems
+  readonly hasVisitors: () => boolean
 }
 
 export async function probeOtherEdges(context: StorageContext, parts: Parts): Promise<Reachability> {
@@ -68,18 +70,21 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   let paths: FailingPaths<LiveEdge> | undefined
   const failing = (): readonly PathCheck[] => paths?.failing() ?? restored.checks
   const failingPath: Reachability['failingPath'] = label => failing().find(one => one.label === label)?.target
+  const excuse = isPrivate ? excuseRelayed(network.overlay.channel, log, parts.hasVisitors) : undefined
   const reports = openReports(context, parts, {
     name: 'faults',
     addressOf: ({ address }) => address,
-    proberOf: (peer, target) =>
-      new EdgeProber({
+    proberOf: (peer, target) => {
+      const prober = new EdgeProber({
         suffix,
         target,
         isPrivate,
         own: ownClient,
         nextSite: sitesInTurn(network),
         sequenceOf: label => expectedSequence(parts, peer, label),
-      }),
+      })
+      return excuse?.(peer, prober) ?? prober
+    },
     ownSites: () => failing().map(({ label }) => label),
     restored: restored.ipv4,
   })
