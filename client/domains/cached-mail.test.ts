@@ -109,6 +109,8 @@ test('one change cannot both move the mail and remove its host', () => {
     message: /present MX record .* 14400 s.* old.example.com would have no address/,
   })
   requireServedMailKept(changeOf(before, `${mail}|old 60 CNAME mail`), setsOf(before))
+  const alias = '@ 14400 MX 0 old|old 60 CNAME mx.example.net.'
+  assert.throws(() => requireServedMailKept(changeOf(alias, mail), setsOf(alias)), /would have no address/)
 })
 
 test('each version of a zone file carries the replaced MX record until its TTL is over', () => {

@@ -132,8 +132,10 @@ function withCached(change: MailChange, cached: readonly RecordSet[]): MailChang
 
 /** Returns undefined also for harm that needs no cache. The caller has judged that, and knows of other zones. */
 function harmWith(change: MailChange, cached: readonly RecordSet[]): string | undefined {
-  const harm = harmOf(withCached(change, cached))
-  return harm === undefined || harm === harmOf(change) ? undefined : harm
+  // A former alias can hide the harm, but a resolver may have lost it and kept the record that names it.
+  const views = [cached, cached.filter(({ type }) => type !== 'CNAME')]
+  const harms = views.flatMap(sets => harmOf(withCached(change, sets)) ?? [])
+  return harms.find(harm => harm !== harmOf(change))
 }
 
 function harmOf(change: MailChange): string | undefined {

@@ -211,13 +211,14 @@ async function publish(
   const keys = request.newKey ? [] : target.trustedKeys
   const served = { keys, serial: target.serial, withNameServers: await target.nameServerFix() }
   const files = filesOf(request)
-  const { signed, records } = await restoreOnFailure(files, async () => {
+  const signAndCheck = async () => {
     const signed = isToSign ? await sign(session, request, served, target) : undefined
     const { records } = readZoneFile(files.zone, target.apex)!
     const places = files.places && (await readWholeFile(files.places, fileLimits.large))
     await target.check(records, places ? decodePresignedAddresses(places).owners : [], dropMx)
     return { signed, records }
-  })
+  }
+  const { signed, records } = await (isToSign ? restoreOnFailure(files, signAndCheck) : signAndCheck())
   const point = (root: string): Promise<boolean> => target.point(account.wallet, root)
   const copies = copiesNeeded(session.network.edges.length, request.copies)
   const at = {
