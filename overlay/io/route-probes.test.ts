@@ -42,8 +42,9 @@ for (const [pattern, expected, cleanCount] of [
     for (const rttMs of [1, 430, 1500]) assert.equal(await qualityOf(t, pattern, rttMs, cleanCount), expected)
   })
 
-test('pauses of this thread are no loss', async t => {
+test('pauses of this thread are no loss, and hide none', async t => {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] })
   t.mock.method(realClock, 'now', () => Date.now())
-  assert.equal(await qualityOf(t, '', 100, undefined, [100, 100, 1100, 900]), 'clean')
+  assert.equal(await qualityOf(t, '', 100, undefined, [100, 100, 1100, 900]), 'fair')
+  assert.equal(await qualityOf(t, '.r'.repeat(8), 100, undefined, [100, 100, 450]), 'lossy')
 })

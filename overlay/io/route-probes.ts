@@ -22,6 +22,8 @@ const fastestMsMax = 5000
 interface Sent {
   readonly at: number
   tookMs?: number
+  /** The longest pause of this thread while the probe was under way. */
+  pausedMs: number
 }
 
 /** Probes that start one after another. */
@@ -31,8 +33,6 @@ export class Series {
   readonly #pace: Pace
   readonly #signal: AbortSignal
   readonly #sent: Sent[] = []
-  /** The longest pause of this thread, which may have delayed any probe. */
-  #pausedMs = 0
 
   constructor(probe: (signal: AbortSignal) => Promise<unknown>, pace: Pace, signal: AbortSignal) {
     this.#pace = pace
@@ -42,7 +42,7 @@ export class Series {
       const stop = AbortSignal.any([signal])
       await this.#wait(i * pace.everyMs, stop)
       stop.throwIfAborted()
-      const sent: Sent = { at: realClock.now() }
+      const sent: Sent = { at: realClock.now(), pausedMs: 0 }
       this.#sent.push(sent)
       await probe(stop)
       sent.tookMs = realClock.now() - sent.at
@@ -62,12 +62,13 @@ export class Series {
         if (now - (this.#sent[0]?.at ?? now) > fastestMsMax) break
         continue
       }
-      const isLost = ({ at, tookMs = now - at }: Sent) => tookMs > fastestMs + lateMs + this.#pausedMs
-      const lostCount = this.#sent.filter(isLost).length
-      const isTimely = this.#sent.map(one => one.tookMs !== undefined && !isLost(one))
-      if (lostCount >= lossyCount) return 'lossy'
+      const excessMs = ({ at, tookMs = now - at }: Sent): number => tookMs - fastestMs - lateMs
+      const isLost = (one: Sent): boolean => excessMs(one) > one.pausedMs
+      const isTimely = this.#sent.map(one => one.tookMs !== undefined && excessMs(one) <= 0)
+      if (this.#sent.filter(isLost).length >= lossyCount) return 'lossy'
       if (isTimely.length >= cleanCount && isTimely.slice(0, cleanCount).every(Boolean)) return 'clean'
-      if (lostCount + isTimely.filter(Boolean).length === probeCount) return 'fair'
+      if (this.#sent.filter(one => one.tookMs !== undefined || isLost(one)).length === probeCount)
+        return 'fair'
     }
     return 'silent'
   }
@@ -75,7 +76,10 @@ export class Series {
   async #wait(ms: number, signal: AbortSignal): Promise<void> {
     const dueAt = realClock.now() + ms
     await delay(ms, signal)
-    this.#pausedMs = Math.max(this.#pausedMs, realClock.now() - dueAt)
+    const now = realClock.now()
+    for (const one of this.#sent)
+      if (one.at + (one.tookMs ?? now) > dueAt)
+        one.pausedMs = Math.max(one.pausedMs, now - Math.max(dueAt, one.at))
   }
 }
 
