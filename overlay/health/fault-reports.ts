@@ -117,6 +117,11 @@ export class FaultReports {
         this.#probesOf(peer).hint(before?.get(peer) ?? noFaults, faults.get(peer) ?? noFaults)
   }
 
+  /** Returns what another edge has last reported about `peer`. */
+  voteOf(juror: PeerId, peer: PeerId): Faults {
+    return this.#received.get(juror)?.faults.get(peer) ?? noFaults
+  }
+
   siteChanged(label: string): void {
     for (const peer of this.#roles().ring.observedBy(this.#options.self))
       this.#probesOf(peer).checkSite(label)

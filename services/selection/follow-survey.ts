@@ -32,7 +32,7 @@ export interface Surveyor {
   place(): Place | undefined
   /** Records the round trip of a handshake with a client at `address`, in the notation of sockets. */
   rttMeasured(address: string, rttMs: number): void
-  /** Whether handshakes of visitors arrive about as often as usual. */
+  /** Whether handshakes of visitors with IPv4 arrive about as often as usual. */
   hasVisitors(): boolean
   /** Returns the median round trip between this edge and the visitors of a country. */
   roundTripTo(country: string): number | undefined
@@ -104,7 +104,7 @@ export async function followSurvey(
       // Commands on the servers are no visitors.
       if (ownAddresses().has(address.replace(/^::ffff:/, ''))) return
       const client = publicNetwork(address)?.octets
-      if (client) rate.add(realClock.now())
+      if (client?.length === 4) rate.add(realClock.now())
       const area = client && locate(client)?.area
       if (client && area && rttMs > 0 && rttMs < rttMsMax) times.add(area, client, rttMs)
     },

@@ -22,7 +22,7 @@ import {
 } from '../../../overlay/health/fault-reports.ts'
 import type { QuietSites } from '../../../overlay/health/quiet-sites.ts'
 import { RealAnswers } from '../../../overlay/health/real-answers.ts'
-import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
+import { type Faults, failsVisitors, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { CheckedPort } from '../../../overlay/reputation/port-observers.ts'
@@ -70,8 +70,10 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   let paths: FailingPaths<LiveEdge> | undefined
   const failing = (): readonly PathCheck[] => paths?.failing() ?? restored.checks
   const failingPath: Reachability['failingPath'] = label => failing().find(one => one.label === label)?.target
-  const excuse = isPrivate ? excuseRelayed(network.overlay.channel, log, parts.hasVisitors) : undefined
-  const reports = openReports(context, parts, {
+  const accuses = (juror: PeerId, peer: PeerId): boolean => failsVisitors(reports.voteOf(juror, peer))
+  const evidence = { hasVisitors: parts.hasVisitors, accuses }
+  const excuse = isPrivate ? excuseRelayed(network.overlay.channel, log, evidence) : undefined
+  const reports: FaultReports = openReports(context, parts, {
     name: 'faults',
     addressOf: ({ address }) => address,
     proberOf: (peer, target) => {
