@@ -59,7 +59,10 @@ export const actions: Steps = {
       return found
     }
     await soak.team.fact(name, read).change(version, async () => ({ result }))
-    if (soak.chance(0.3)) await goLive(soak, site, version, `promote ${site.name} ${json.cid}`)
+    if (!soak.chance(0.3)) return
+    // The link of a promoted preview ends when that version is replaced (docs/publishing/versions.md).
+    soak.team.facts.delete(name)
+    await goLive(soak, site, version, `promote ${site.name} ${json.cid}`)
   }),
   'roll back': forSite(3, ['files', 'app'], async (soak, site) => {
     const earlier = soak.pick(site.versions.slice(-4, -1))
