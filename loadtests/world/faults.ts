@@ -189,14 +189,19 @@ const dataFunction = `export default {
   },
 }`
 
-async function prepare(world: World, cdn: Cdn, fault: Fault): Promise<void> {
+/** Publishes `data` and `download`. The first server stores the data. */
+export async function addResources(world: World, cdn: Cdn): Promise<void> {
   if (cdn.owner !== undefined) {
     const write = (name: string, content: string | Buffer) => world.write(cdn.owner!, `site/${name}`, content)
     await write(`functions${data.path}.js`, dataFunction)
     await write(download.path, randomBytes(download.bytes))
     await cdn.inxt!('publish', dirname(await write('_functions.json', '{}')), 'site', '--yes')
-    await cdn.inxt!('kv', 'home', 'site', '--edge', serverIn(cdn, homeCity).address)
+    await cdn.inxt!('kv', 'home', 'site', '--edge', cdn.servers[0]!.address)
   }
+}
+
+async function prepare(world: World, cdn: Cdn, fault: Fault): Promise<void> {
+  await addResources(world, cdn)
   await untilServed(cdn, fault.resource ?? data)
   await fault.prepare?.(world, cdn)
 }

@@ -2,7 +2,7 @@
 
 import { edges, faultRows } from './faults.ts'
 import { fullDiskRow } from './full-disk.ts'
-import { sequencerRow, starvedRow } from './harmless-events.ts'
+import { hourRow, sequencerRow, starvedRow } from './harmless-events.ts'
 import { oceanRow } from './ocean.ts'
 import { placementRow } from './placement.ts'
 import { restartRow } from './restart.ts'
@@ -36,4 +36,5 @@ export const rows: readonly Row[] = [
   oceanRow,
   shieldRow,
   placementRow,
+  hourRow,
 ]
