@@ -105,6 +105,15 @@ describe('a server with the Debian package', () => {
     assert.equal(await mainPid(), pid)
   })
 
+  test('stays off while it is masked, also through an upgrade', async () => {
+    await guest.run('systemctl mask --now inxt-edge')
+    await refuses('systemctl start inxt-edge', /is masked/)
+    await guest.run(`apt-get install --reinstall ./inxt_${next}_amd64.deb`)
+    assert.equal(await mainPid(), '0')
+    await guest.run('systemctl unmask inxt-edge; systemctl is-enabled inxt-edge; systemctl start inxt-edge')
+    await keepsNotes(notes)
+  })
+
   const rules = 'type filter hook input priority 0; policy drop; iif lo accept; tcp dport 22 accept;'
   const firewalls = {
     nft: [

@@ -1,13 +1,14 @@
 // Removes from the system what the set-up and the schedule of backups have added.
 
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { readOptionalText } from '../../../base/io/file.ts'
 import { systemFolder } from '../../../base/io/optional-packages.ts'
 import { service } from '../../../client/server/usual-paths.ts'
 import { printWarning } from '../../terminal.ts'
-import { quoted, run } from './systemd-service.ts'
+import { packagedUnitFile, quoted, run, unitFileOf } from './systemd-service.ts'
 
 const unitFolder = '/etc/systemd/system'
 const profileFolder = '/etc/apparmor.d'
@@ -20,23 +21,25 @@ const ownNamesIn = async (folder: string): Promise<string[]> =>
 
 /** A machine may also run an edge in another folder, without the service. */
 export async function isServiceOf(data: string): Promise<boolean> {
-  const unit = await readOptionalText(join(unitFolder, 'inxt-edge.service'))
+  const unit = await readOptionalText(unitFileOf('inxt-edge'))
   return unit === undefined ? data === service.data : unit.includes(` --data ${quoted(data)} `)
 }
 
-/** Stops the edge and its timers for good, and returns their names. Faults: config/invalid, tool/missing. */
+/** Stops the edge and its timers for good, and returns their files. Faults: config/invalid, tool/missing. */
 export async function disableUnits(): Promise<string[]> {
-  const names = await ownNamesIn(unitFolder)
+  const paths = (await ownNamesIn(unitFolder)).map(name => join(unitFolder, name))
+  if (existsSync(packagedUnitFile)) paths.push(packagedUnitFile)
+  const names = paths.map(path => basename(path))
   // A timer or a socket would start a stopped service again.
   for (const kind of ['timer', 'socket', 'service'])
     for (const unit of names.filter(name => name.endsWith(`.${kind}`) && !name.includes('@.')))
       run('systemctl', 'disable', '--now', unit)
-  return names
+  return paths
 }
 
 /** Returns the deleted paths. Faults as `disableUnits`. */
 export async function removeUnits(): Promise<string[]> {
-  const units = (await disableUnits()).map(name => join(unitFolder, name))
+  const units = await disableUnits()
   for (const path of units) await rm(path, { recursive: true, force: true })
   if (units.length > 0) run('systemctl', 'daemon-reload')
   const profiles = (await ownNamesIn(profileFolder)).map(name => join(profileFolder, name))

@@ -27,7 +27,14 @@ export interface ServicePaths {
   readonly config: string
 }
 
-export const unitFileOf = (name: string): string => `/etc/systemd/system/${name}.service`
+/** A unit in /etc cannot be masked, so the Debian package has that of the edge here. */
+export const packagedUnitFile = `/usr/lib/systemd/system/${unit}.service`
+
+export function unitFileOf(name: string): string {
+  const local = `/etc/systemd/system/${name}.service`
+  const isPackaged = name === unit && ['/opt/inxt/package', packagedUnitFile].some(existsSync)
+  return isPackaged && !lstatSync(local, { throwIfNoEntry: false })?.isFile() ? packagedUnitFile : local
+}
 
 /** Returns the command line that starts this program. */
 export function programArgs(): string[] {
