@@ -107,30 +107,37 @@ for (const downMs of [20_000, 100_000])
     assert.deepEqual(fourth.list(), rows)
   })
 
-/** Cuts the edges with these numbers off from the others for 46 s. Returns the history afterwards. */
-async function historyOfPartition(count: number, side: readonly number[]) {
+/** Cuts each side in turn off from the other edges for 46 s. Returns the history afterwards. */
+async function historyOfPartition(count: number, ...sides: (readonly number[])[]) {
   const { network, pass, start } = await startNetwork(0)
-  let isCut = false
+  let side: readonly number[] = []
   const edges = []
   for (let number = 1; number <= count; number++) {
     const isHeard = ({ address }: { address: string }): boolean =>
-      !isCut || side.map(addressOf).includes(address) === side.includes(number)
+      side.map(addressOf).includes(address) === side.includes(number)
     edges.push(await start(number, undefined, {}, isHeard))
   }
   await network.pass(10_000, 1000)
-  const { problems } = edges[side[0]! - 1]!
-  isCut = true
-  problems.set('changes', 'the sequencer does not answer')
-  problems.set('disk', 'the disk is full')
-  await pass(46_000)
-  isCut = false
-  await pass(10_000)
-  for (const kind of ['changes', 'disk'] as const) problems.set(kind, undefined)
-  await pass(10_000)
+  for (const next of sides) {
+    const { problems } = edges[next[0]! - 1]!
+    side = next
+    problems.set('changes', 'the sequencer does not answer')
+    if (sides.length === 1) problems.set('disk', 'the disk is full')
+    await pass(46_000)
+    side = []
+    await pass(10_000)
+    for (const kind of ['changes', 'disk'] as const) problems.set(kind, undefined)
+    await pass(30_000)
+  }
   const rows = edges[0]!.list()
   for (const edge of edges) assert.deepEqual(summaryOf(edge.list()), summaryOf(rows))
   return rows.map(({ kind, edge = '' }) => `${kind} ${edge}`.trim()).sort()
 }
+
+test('edges that are cut off again and again blame no other edge', async () => {
+  const history = await historyOfPartition(3, [1], [1], [3], [1], [1], [3], [1])
+  assert.deepEqual(new Set(history), new Set(['edge 192.0.2.1', 'edge 192.0.2.3']))
+})
 
 test('what an edge saw while it heard nobody is part of its outage', async () => {
   assert.deepEqual(await historyOfPartition(4, [4]), ['disk 192.0.2.4', 'edge 192.0.2.4'])

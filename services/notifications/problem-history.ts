@@ -12,6 +12,7 @@ import type { Targets } from '../health/targets.ts'
 import type { BaseHost } from '../host.ts'
 import { type PastProblem, pastProblem } from '../monitoring/api.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
+import { asSeenAlone, noticeMs, usualKey, withoutContradicted } from './cut-off-accounts.ts'
 import { missingEdges, otherProblems, outage, type Sighting } from './facts.ts'
 
 const lookMs = 5000
@@ -23,17 +24,6 @@ const kindRowsMax = 2000
 const sightingsMax = 200
 /** Faults of servers that concern every site, and whose texts name none. */
 const sharedKinds = ['edge', 'route', 'link', 'slow', 'probes', 'ipv6', 'disk', 'twin', 'changes']
-
-/** What an edge without a network sees: of the other edges, and of everything else. */
-const cutOffKinds = {
-  edges: ['edge', 'route', 'changes'],
-  others:
-    'origin record service application errors pages stale probes slow ipv6 delegation partner webhook'.split(
-      ' ',
-    ),
-}
-/** Edges notice the beginning and the end of one event up to this far apart. */
-const noticeMs = { begin: 15_000, end: 60_000 }
 
 const idOf = ({ key, seenBy, beganAt }: PastProblem): string => `${key} ${seenBy} ${beganAt}`
 const newestFirst = (a: PastProblem, b: PastProblem) => b.beganAt - a.beganAt || (idOf(a) < idOf(b) ? -1 : 1)
@@ -59,6 +49,8 @@ export async function openProblemHistory(host: BaseHost) {
   /** When each problem of the last look began. */
   let since = new Map<string, number>()
   let isStopping = false
+  /** When this edge last missed all others. */
+  let aloneAt = Number.NEGATIVE_INFINITY
 
   function put(row: PastProblem): void {
     if (!host.isClockRight() || host.mayBeTestRestore()) return
@@ -83,15 +75,20 @@ export async function openProblemHistory(host: BaseHost) {
     if (!host.isClockRight() || isStopping) return
     const [now, before] = [host.date(), since]
     const present = new Map(sightings.slice(0, sightingsMax).map(one => [one.key, one]))
+    const othersCount = host.peers.registered().length - 1
+    if (othersCount > 0 && sightings.filter(({ kind }) => kind === 'edge').length >= othersCount)
+      aloneAt = now
     since = new Map([...present.keys()].map(key => [key, before.get(key) ?? now]))
     for (const row of own().filter(({ state }) => state === 'open')) {
-      const lastAt = row.lastAt + 1
+      const [key, lastAt] = [usualKey(row), row.lastAt + 1]
       // The row is from an earlier run, so the problem may have ended at any time since.
-      if (!before.has(row.key) && !isOwnOutage(row)) put({ ...row, state: 'lost', lastAt })
-      else if (!present.delete(row.key)) put({ ...row, state: 'ended', lastAt: Math.max(now, lastAt) })
+      if (!before.has(key) && !isOwnOutage(row)) put({ ...row, state: 'lost', lastAt })
+      else if (!present.delete(key)) put({ ...row, state: 'ended', lastAt: Math.max(now, lastAt) })
       else if (now - lastAt >= renewMs) put({ ...row, lastAt: now })
     }
-    for (const [key, sighting] of present) if (before.has(key)) begin(sighting, before.get(key)!)
+    for (const [key, sighting] of present)
+      if (before.has(key))
+        begin(now - aloneAt < noticeMs ? asSeenAlone(sighting) : sighting, before.get(key)!)
   }
 
   /** Call it when the edge leaves DNS, because it may be killed before it has stopped. */
@@ -143,31 +140,6 @@ function surplusOf(rows: PastProblem[]): PastProblem[] {
   ranked.sort((a, b) => a.rank - b.rank || newestFirst(a.row, b.row))
   return ranked.slice(kindRowsMax).map(({ row }) => row)
 }
-
-/**
- * An edge that is cut off finds everything else failing. If two others missed it and not each other, then what it saw
- * meanwhile is part of its own outage.
- */
-function withoutContradicted(rows: PastProblem[]): PastProblem[] {
-  const outages = merged(rows.filter(({ kind }) => kind === 'edge'))
-  const seenByOne = outages.filter(({ seenBy }) => seenBy.length === 1)
-  const cutOff = outages.filter(outage => {
-    const witnesses = outage.seenBy.filter(address => address !== outage.edge)
-    const blamesAlone = (witness: string): boolean =>
-      seenByOne.some(row => row.edge === witness && row.seenBy[0] === outage.edge && isDuring(row, outage))
-    return witnesses.length >= 2 && witnesses.every(blamesAlone)
-  })
-  // An outage that came and went also spans times in which the edge had its network.
-  const explains = (outage: PastProblem, { kind }: PastProblem): boolean =>
-    cutOffKinds.edges.includes(kind) || (outage.times === 1 && cutOffKinds.others.includes(kind))
-  const isSymptom = (row: PastProblem): boolean =>
-    !isOwnOutage(row) &&
-    cutOff.some(outage => outage.edge === row.seenBy[0] && explains(outage, row) && isDuring(row, outage))
-  return rows.filter(row => !isSymptom(row))
-}
-
-const isDuring = (row: PastProblem, outage: PastProblem): boolean =>
-  row.beganAt >= outage.beganAt - noticeMs.begin && row.lastAt <= outage.lastAt + noticeMs.end
 
 /** Makes one row of the accounts that overlap. Only an edge itself knows why it was away. */
 function merged(rows: PastProblem[]): PastProblem[] {
