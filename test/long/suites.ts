@@ -78,7 +78,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'docs/installation.md word for word on an empty Debian 13: packages, firewalls and upgrades',
     command: 'test/installation/server.check.ts',
     preparation: 'test/installation/prepare.ts --old-format',
-    usualS: 1165,
+    usualS: 414,
     covers: [...installation, 'cli/commands/edge'],
     debian: ['mmdebstrap', 'systemd-container'],
   },
@@ -119,7 +119,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   soak: {
     summary: 'a team works on a private network under faults, and loses nothing that was confirmed',
     command: 'test/soak/main.ts',
-    usualS: 1288,
+    usualS: 1143,
     covers: [
       'base',
       'cli',
@@ -135,7 +135,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   upgrade: {
     summary: 'earlier networks are upgraded under visitors, fail to upgrade, and go back',
     command: 'test/upgrade/main.ts',
-    usualS: 820,
+    usualS: 1079,
     covers: [
       'base',
       'cli',
@@ -235,7 +235,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   dashboard: {
     summary: 'owners, operators and colleagues use the dashboard in Chromium, on one server and on three',
     command: 'test/dashboard/main.ts',
-    usualS: 779,
+    usualS: 601,
     covers: ['dashboard', 'client', 'daemon/http'],
   },
   capacity: {
@@ -296,7 +296,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-restart': {
     summary: 'restarts, crashes and an upgrade under systemd refuse no request',
     ...platform('restart'),
-    usualS: 150,
+    usualS: 264,
     covers: [...archive, ...everyEdge],
     debian: ['systemd-container'],
   },
