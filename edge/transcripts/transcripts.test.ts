@@ -8,7 +8,7 @@
 
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { after, describe, test } from 'node:test'
+import { after, before, describe, test } from 'node:test'
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
 import { fromUtf8 } from '../../base/bytes.ts'
 import type { Exchange } from '../io/workers/testing-thread.ts'
@@ -24,7 +24,10 @@ const unpack: Record<string, (bytes: Uint8Array) => Uint8Array> = {
 }
 
 const exchange: Exchange = 'test.exchange'
-const workers = startTestWorkers(1, asked => createTestIngress()(asked))
+let workers: ReturnType<typeof startTestWorkers>
+before(() => {
+  workers = startTestWorkers(1, asked => createTestIngress()(asked))
+})
 after(() => workers[Symbol.asyncDispose]())
 
 // Test inputs: edge/transcripts

@@ -39,9 +39,10 @@ const ingress: Handler = request => {
 }
 const [reached, left] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
 
-const workers = startTestWorkers(count, ingress, meter)
+let workers: ReturnType<typeof startTestWorkers>
 let [plain, secure]: HttpServer[] = []
 before(async () => {
+  workers = startTestWorkers(count, ingress, meter)
   const certificate = createTestCertificate('welcome.inxt')
   plain = await workers.serve({ address, port: 0 })
   secure = await workers.serve({ address, port: 0, secure: { certificates: { find: () => certificate } } })

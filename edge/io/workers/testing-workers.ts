@@ -6,6 +6,7 @@ import { createMeter } from '../../../base/meter.ts'
 import type { Handler } from '../../semantics/message.ts'
 import { HttpWorkers } from './http-workers.ts'
 
+/** Call it in a test or hook. At import, the mock timers of other files could make the threads seem stuck. */
 export function startTestWorkers(
   count: number,
   ingress: Handler,
