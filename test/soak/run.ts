@@ -76,6 +76,7 @@ const firstActions = [
   'publish from the dashboard',
   'change a secret',
   'write a row',
+  'change an eviction policy',
   'move the home edge',
   'change an object',
   'change a record',
