@@ -33,7 +33,7 @@ export const overlaySettings = {
     max: 30_000,
     description: 'How long an edge waits for the answer to a probe before it asks other edges to probe too.',
     advice:
-      'Keep it above the longest round trip (about 250 ms worldwide), and near a third of the probe interval.',
+      'Keep it near a third of the probe interval. For a distant edge, it grows to at most twice as much.',
   },
   'membership.indirectChecks': {
     default: 3,

@@ -21,6 +21,10 @@ const rttFactor = 2
 const rttSlackMs = 30
 /** Share of its own timeout after which a helper reports that it has no answer; as in the paper. */
 const nackShare = 0.8
+/** A member can fake its distance, so that at most doubles `probeTimeoutMs`. */
+const stretchMax = 2
+/** Timeouts that a probe needs: for the direct ping, the way to a helper and back, and the helper's ping. */
+const probeSteps = 3
 
 type Probe = {
   readonly id: PeerId
@@ -193,13 +197,16 @@ export class FailureDetector {
     const id = probeOrder.next(peer => table.isLive(peer))
     const address = id === undefined ? undefined : table.get(id)
     if (id === undefined || address === undefined) return effects
+    const timeoutMs = this.#timeoutMs(id)
+    if (timeoutMs > this.#tuning.probeTimeoutMs)
+      this.#periodAt = Math.max(this.#periodAt, now + probeSteps * timeoutMs)
     const sequence = this.#frames.nextSequence()
     this.#probe = {
       id,
       address,
       sequence,
       sentAt: now,
-      helpAt: now + this.#timeoutMs(id) * this.#awareness.multiplier,
+      helpAt: now + timeoutMs * this.#awareness.multiplier,
       helpers: [],
       nacks: new Set<PeerId>(),
       state: 'open',
@@ -244,6 +251,8 @@ export class FailureDetector {
     const { probeTimeoutMs, probeTimeoutMinMs } = this.#tuning
     const rttMs = this.#options.predictRttMs?.(id)
     if (rttMs === undefined) return probeTimeoutMs
-    return Math.min(probeTimeoutMs, Math.max(probeTimeoutMinMs, rttFactor * rttMs + rttSlackMs))
+    const usualMs = Math.min(probeTimeoutMs, Math.max(probeTimeoutMinMs, rttFactor * rttMs + rttSlackMs))
+    // A helper must not report silence before the answer of a distant member can have arrived.
+    return Math.max(usualMs, Math.min(stretchMax * probeTimeoutMs, (rttMs + rttSlackMs) / nackShare))
   }
 }

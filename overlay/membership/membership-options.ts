@@ -72,7 +72,7 @@ export type MembershipOptions = {
 /** For up to a few thousand members in different data centres. */
 export const wideTuning: MembershipTuning = {
   probeIntervalMs: 1000,
-  probeTimeoutMs: 300, // above the longest round trip on Earth, about 250 ms
+  probeTimeoutMs: 300, // above most round trips; a longer predicted one raises it
   probeTimeoutMinMs: 50, // covers a pause of the receiver's event loop
   helpersMax: 3,
   suspicionAlpha: 4, // with β 6 the paper's faster setting: 83 % of SWIM's time to detect, 3 % of its false positives

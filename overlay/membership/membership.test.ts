@@ -15,9 +15,10 @@ const own = testKey(0)
 
 const fastTuning = { ...wideTuning, probeIntervalMs: 400, probeTimeoutMs: 120 }
 
-function machine(tuning = fastTuning): Membership {
+function machine(tuning = fastTuning, rttMs?: number): Membership {
   const self = { id: own.id, host: '10.0.0.1', port: 7000, incarnation: 5 }
-  return new Membership({ tuning, self, random: seededRandom(1), sign: own.sign, verify }, 0)
+  const distance = rttMs === undefined ? {} : { predictRttMs: () => rttMs }
+  return new Membership({ tuning, self, random: seededRandom(1), sign: own.sign, verify, ...distance }, 0)
 }
 
 let stamp = 0
@@ -40,8 +41,8 @@ const ack = (sender: Member, sequence: number): ProbeFrame => ({
   ...bare,
 })
 /** A state machine that knows the members with these numbers. */
-function acquainted(numbers: number[], tuning = fastTuning): Membership {
-  const subject = machine(tuning)
+function acquainted(numbers: number[], tuning = fastTuning, rttMs?: number): Membership {
+  const subject = machine(tuning, rttMs)
   subject.addMembers(
     numbers.map(number => testMember(number)),
     0,
@@ -320,6 +321,30 @@ describe('membership', () => {
     assert.deepEqual([late!.message.kind, late!.message.sequence], ['nack', 77])
     const [vouch] = sends(subject.receive(ack(testMember(2), pinged!.message.sequence), testMember(2), 110))
     assert.deepEqual([vouch!.message.kind, vouch!.message.sequence], ['indirect-ack', 77])
+  })
+
+  for (const [rttMs, nackMs] of [
+    [430, 460],
+    [60_000, 480],
+  ] as const)
+    test(`a helper waits ${nackMs} ms for a member that is ${rttMs} ms away`, () => {
+      const subject = acquainted([1, 2], wideTuning, rttMs)
+      const query: Message = { kind: 'ping-req', ...frame(testMember(1), [], 77), target: testKey(2).id }
+      subject.receive(query, testMember(1), 0)
+      const hasGivenUp = (now: number) =>
+        sends(subject.wake(now)).some(({ message }) => message.kind === 'nack')
+      assert.deepEqual([hasGivenUp(nackMs - 1), hasGivenUp(nackMs + 1)], [false, true])
+    })
+
+  test('a distant member is not suspected before a helper can have answered', () => {
+    const rttMs = 430
+    const subject = acquainted([1, 2], wideTuning, rttMs)
+    let askedAt = Number.POSITIVE_INFINITY
+    for (let now = 0; now < askedAt + 2 * rttMs; now = subject.wakeAt()) {
+      const effects = subject.wake(now)
+      assert.ok(!kinds(effects).includes('suspected'), `at ${now} ms`)
+      if (sends(effects).some(({ message }) => message.kind === 'ping-req')) askedAt = Math.min(askedAt, now)
+    }
   })
 
   test('reports a member that answers only a helper', () => {
