@@ -7,6 +7,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { offerKey } from '../../base/io/key-proofs.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { EdgeRpc } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { followAgain } from '../../registry-contract/built-in/io/follow-edges.ts'
 import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
@@ -70,7 +71,11 @@ export interface OpenChain extends AsyncDisposable {
 export async function openChain(options: ChainOptions): Promise<OpenChain> {
   const { addresses, walletFile, passphrase, onEarlier } = options
   const { chainId } = addresses
-  const endpoints = openEndpoints(await followAgain(addresses, options.rpc), options.patience)
+  const endpoints = openEndpoints(
+    await followAgain(addresses, options.rpc),
+    options.patience,
+    options.onWarning,
+  )
   const close = async (): Promise<void> => {
     await Promise.all(endpoints.map(endpoint => endpoint.close()))
   }
@@ -129,8 +134,12 @@ async function offerIfDenied(rpc: Rpc, openWallet: () => Promise<Wallet>): Promi
 }
 
 /** Fault input/invalid for anything but http and https URLs separated by commas. */
-export function openEndpoints(list: string, patience?: Patience): Rpc[] {
-  if (isEdgeUrls(list)) return createRpcs(list)
+export function openEndpoints(
+  list: string,
+  patience?: Patience,
+  onWarning?: ChainOptions['onWarning'],
+): Rpc[] {
+  if (isEdgeUrls(list)) return [new EdgeRpc(list, onWarning)]
   const urls = list.split(',').map(url => url.trim())
   if (list === '') {
     throw new Fault('input/invalid', 'the profile of the network names no Ethereum endpoint', {

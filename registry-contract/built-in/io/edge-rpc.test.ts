@@ -79,7 +79,10 @@ test('a transaction waits for a failover, and an attempt that may take effect is
   await once(server, 'listening')
   t.after(() => server.close())
   const httpPort = (server.address() as AddressInfo).port
-  const rpc = new EdgeRpc(edgeUrls([{ peerKey: server.peerKey, address: '127.0.0.1', httpPort }]))
+  const warnings: string[] = []
+  const url = edgeUrls([{ peerKey: server.peerKey, address: '127.0.0.1', httpPort }])
+  const rpc = new EdgeRpc(url, text => void warnings.push(text))
   await assert.rejects(rpc.call('eth_sendRawTransaction', ['0x']), /not confirmed/)
   assert.deepEqual(refusals, [])
+  assert.match(warnings.join('\n'), /^The sequencer is being replaced[^\n]*$/)
 })

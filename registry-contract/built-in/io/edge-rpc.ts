@@ -21,6 +21,7 @@ const readMs = 10_000
 const sendMs = 50_000
 /** How long a transaction waits for the edges to replace their sequencer. */
 export const failoverWaitMs = 90_000
+const waitText = 'The sequencer is being replaced, which can take a minute. The change waits for that.'
 /** A client gets a quarter of an edge's time, so one slow request of a busy edge can cost it many seconds. */
 const awaitLimit = { pauseMs: 250, attemptsMax: 120 }
 
@@ -61,10 +62,12 @@ export function resultOf(answer: RpcAnswer, method: string): unknown {
 export class EdgeRpc implements Rpc {
   readonly host = 'the built-in chain'
   readonly #closed = new AbortController()
+  readonly #onWarning: ((text: string) => void) | undefined
   #edges: readonly ChainPeer[]
 
   /** Throws Fault input/invalid. */
-  constructor(urls: string) {
+  constructor(urls: string, onWarning?: (text: string) => void) {
+    this.#onWarning = onWarning
     this.#edges = parseEdgeUrls(urls)
   }
 
@@ -76,9 +79,12 @@ export class EdgeRpc implements Rpc {
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
     // The error of a later attempt may say that nothing was changed.
     let unconfirmed: Fault | undefined
+    let attempts = 0
     const mayPass = (error: unknown): boolean => {
       if (!isFault(error) || error.details?.['isFailover'] !== true) return false
       if (error.details['mayTakeEffect'] === true) unconfirmed = error
+      // A planned handover is over by the second attempt.
+      if (++attempts === 2) this.#onWarning?.(waitText)
       return !this.#closed.signal.aborted
     }
     const rules = { withinMs: failoverWaitMs, pauseMs: 250 }
