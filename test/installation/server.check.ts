@@ -111,6 +111,7 @@ describe('a server with the Debian package', () => {
     await guest.run(`apt-get install --reinstall ./inxt_${next}_amd64.deb`)
     assert.equal(await mainPid(), '0')
     await guest.run('systemctl unmask inxt-edge; systemctl is-enabled inxt-edge; systemctl start inxt-edge')
+    assert.equal(await guest.run('systemctl show --value -p WatchdogUSec inxt-edge'), '50s')
     await keepsNotes(notes)
   })
 
@@ -192,6 +193,12 @@ describe(`a server with the archive of release ${oldFormat.version}`, () => {
     await follow('Upgrade', guest.run, /edge upgrade/)
     assert.equal((await status()).version, next)
     await keepsNotes(notes)
+  })
+
+  test('uninstalls the edge with the unit of the package', async () => {
+    const unit = '/usr/lib/systemd/system/inxt-edge.service'
+    await guest.run(`test -e ${unit}; inxt edge uninstall --yes --discard-copies; test ! -e ${unit}`)
+    assert.equal(await mainPid(), '0')
   })
 })
 
