@@ -23,8 +23,6 @@ const rttSlackMs = 30
 const nackShare = 0.8
 /** A member can fake its distance, so that at most doubles `probeTimeoutMs`. */
 const stretchMax = 2
-/** Timeouts that a probe needs: for the direct ping, the way to a helper and back, and the helper's ping. */
-const probeSteps = 3
 
 type Probe = {
   readonly id: PeerId
@@ -80,7 +78,7 @@ export class FailureDetector {
     const effects: MembershipEffect[] = []
     for (const { requester, requesterSequence, target } of this.#indirectPings.unanswered(now))
       effects.push(this.#frames.send(requester, { kind: 'nack', sequence: requesterSequence, target }))
-    if (this.#probe && this.#probe.helpAt <= now) effects.push(...this.#askHelpers(this.#probe))
+    if (this.#probe && this.#probe.helpAt <= now) effects.push(...this.#askHelpers(this.#probe, now))
     if (this.#periodAt <= now) effects.push(...this.#period(now))
     return effects
   }
@@ -197,16 +195,13 @@ export class FailureDetector {
     const id = probeOrder.next(peer => table.isLive(peer))
     const address = id === undefined ? undefined : table.get(id)
     if (id === undefined || address === undefined) return effects
-    const timeoutMs = this.#timeoutMs(id)
-    if (timeoutMs > this.#tuning.probeTimeoutMs)
-      this.#periodAt = Math.max(this.#periodAt, now + probeSteps * timeoutMs)
     const sequence = this.#frames.nextSequence()
     this.#probe = {
       id,
       address,
       sequence,
       sentAt: now,
-      helpAt: now + timeoutMs * this.#awareness.multiplier,
+      helpAt: now + this.#timeoutMs(id) * this.#awareness.multiplier,
       helpers: [],
       nacks: new Set<PeerId>(),
       state: 'open',
@@ -233,7 +228,7 @@ export class FailureDetector {
     return this.#state.accuse(probe.id, now, probers).map(emit)
   }
 
-  #askHelpers(probe: Probe): MembershipEffect[] {
+  #askHelpers(probe: Probe, now: number): MembershipEffect[] {
     probe.helpAt = Number.POSITIVE_INFINITY
     if (probe.state !== 'open') return []
     const { probeOrder, table, suspicions } = this.#state
@@ -241,6 +236,10 @@ export class FailureDetector {
       probe.state = 'skipped'
       return []
     }
+    // The way to a helper and its ping take a round trip each, which a usual period lacks for a distant member.
+    const timeoutMs = this.#timeoutMs(probe.id)
+    if (timeoutMs > this.#tuning.probeTimeoutMs)
+      this.#periodAt = Math.max(this.#periodAt, now + 2 * timeoutMs)
     const mayHelp = (id: PeerId): boolean => id !== probe.id && table.get(id)?.status === 'alive'
     probe.helpers = probeOrder.pick(this.#tuning.helpersMax, mayHelp)
     const body = { kind: 'ping-req' as const, sequence: probe.sequence, target: probe.id }
