@@ -152,7 +152,7 @@ async function startParts(
   const reports = await openReports(context, { core, early, naming, countryOfClient, checkSuffix })
   reportToAdmin(context, lifecycle, core, reports.status)
   const notify = chain.builtIn && (await openNotify(context, core))
-  const history = chain.builtIn && (await openProblemHistory(early.host))
+  const history = chain.builtIn && (await openProblemHistory(early.host, overlay.hearsNobody))
   const sites = await openSiteServices(context, { core, early, naming, countryOfClient })
   if (early.host.isPrivateNetwork) core.content.referenceHolders.allAdded()
 

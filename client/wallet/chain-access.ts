@@ -42,7 +42,7 @@ export interface ChainOptions {
   readonly passphrase: (walletFile: string) => Promise<string>
   /** Called for a transaction sent by an earlier run. */
   readonly onEarlier?: WalletOptions['onEarlier']
-  /** Called for history that neither an edge nor the endpoint has. */
+  /** Called for history that neither an edge nor the endpoint has, and while a change waits for a new sequencer. */
   readonly onWarning?: ((text: string) => void) | undefined
 }
 

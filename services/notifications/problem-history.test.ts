@@ -32,6 +32,7 @@ async function startNetwork(count: number) {
     crashedAt?: number,
     peers: Partial<Peers> = {},
     isHeard = (_: { address: string }) => true,
+    hearsNobody = () => false,
   ) {
     const base = network.start(number, {
       settings: { 'edge.address': addressOf(number) },
@@ -51,7 +52,7 @@ async function startNetwork(count: number) {
       statements: { open: async kind => (state.rows = (await base.statements.open(kind)) as never) },
     }
     const [history, problems, targets] = [
-      await openProblemHistory(host),
+      await openProblemHistory(host, hearsNobody),
       new Problems(silentLog),
       new Targets(),
     ]
@@ -111,16 +112,23 @@ for (const downMs of [20_000, 100_000])
 async function historyOfPartition(count: number, ...sides: (readonly number[])[]) {
   const { network, pass, start } = await startNetwork(0)
   let side: readonly number[] = []
+  let cutAt = 0
   const edges = []
   for (let number = 1; number <= count; number++) {
+    const isOnSameSide = (address: string) => side.map(addressOf).includes(address) === side.includes(number)
+    const cutMs = (): number => network.clock.now() - cutAt
+    // Gossip finds the silent edges one after another.
     const isHeard = ({ address }: { address: string }): boolean =>
-      side.map(addressOf).includes(address) === side.includes(number)
-    edges.push(await start(number, undefined, {}, isHeard))
+      isOnSameSide(address) || (side.includes(number) && cutMs() < 4000 * Number(address.split('.')[3]))
+    const others = Array.from({ length: count }, (_, i) => addressOf(i + 1)).toSpliced(number - 1, 1)
+    const hearsNobody = (): boolean => !others.some(isOnSameSide) && cutMs() >= 5000
+    edges.push(await start(number, undefined, {}, isHeard, hearsNobody))
   }
   await network.pass(10_000, 1000)
   for (const next of sides) {
     const { problems } = edges[next[0]! - 1]!
     side = next
+    cutAt = network.clock.now()
     problems.set('changes', 'the sequencer does not answer')
     if (sides.length === 1) problems.set('disk', 'the disk is full')
     await pass(46_000)
@@ -141,6 +149,7 @@ test('edges that are cut off again and again blame no other edge', async () => {
 
 test('what an edge saw while it heard nobody is part of its outage', async () => {
   assert.deepEqual(await historyOfPartition(4, [4]), ['disk 192.0.2.4', 'edge 192.0.2.4'])
+  assert.deepEqual(await historyOfPartition(8, [8]), ['disk 192.0.2.8', 'edge 192.0.2.8'])
 })
 
 test('both accounts of a partition stay if neither side is alone against several', async () => {

@@ -31,7 +31,8 @@ const isOwnOutage = ({ kind, edge, seenBy }: PastProblem): boolean => kind === '
 
 export type ProblemHistory = Awaited<ReturnType<typeof openProblemHistory>>
 
-export async function openProblemHistory(host: BaseHost) {
+/** `hearsNobody` says whether no gossip has arrived for some seconds. */
+export async function openProblemHistory(host: BaseHost, hearsNobody: () => boolean) {
   const isNeeded = (_: string, row: PastProblem): boolean => !host.clockHistory.hasAge(row.lastAt, 90 * dayMs)
   const rows: SharedStatements<PastProblem> = await host.statements.open<PastProblem>({
     name: 'problems',
@@ -49,7 +50,7 @@ export async function openProblemHistory(host: BaseHost) {
   /** When each problem of the last look began. */
   let since = new Map<string, number>()
   let isStopping = false
-  /** When this edge last missed all others. */
+  /** When this edge last heard none of the others. */
   let aloneAt = Number.NEGATIVE_INFINITY
 
   function put(row: PastProblem): void {
@@ -75,9 +76,7 @@ export async function openProblemHistory(host: BaseHost) {
     if (!host.isClockRight() || isStopping) return
     const [now, before] = [host.date(), since]
     const present = new Map(sightings.slice(0, sightingsMax).map(one => [one.key, one]))
-    const othersCount = host.peers.registered().length - 1
-    if (othersCount > 0 && sightings.filter(({ kind }) => kind === 'edge').length >= othersCount)
-      aloneAt = now
+    if (hearsNobody() && host.peers.registered().length > 1) aloneAt = now
     since = new Map([...present.keys()].map(key => [key, before.get(key) ?? now]))
     for (const row of own().filter(({ state }) => state === 'open')) {
       const [key, lastAt] = [usualKey(row), row.lastAt + 1]
