@@ -106,7 +106,15 @@ describe('a server with the Debian package', () => {
   })
 
   test('stays off while it is masked, also through an upgrade', async () => {
-    await guest.run('systemctl mask --now inxt-edge')
+    const pid = await mainPid()
+    await refuses(
+      'systemctl mask inxt-edge; inxt edge upgrade /opt/inxt/package',
+      /is masked, but still runs/,
+    )
+    assert.equal(await mainPid(), pid)
+    await guest.run('systemctl stop inxt-edge')
+    const earlier = upgradeWith('test "$1" != --version || exec echo 0.10.0')
+    await refuses(earlier, /needs the Debian package to be removed/)
     await refuses('systemctl start inxt-edge', /is masked/)
     await guest.run(`apt-get install --reinstall ./inxt_${next}_amd64.deb`)
     assert.equal(await mainPid(), '0')

@@ -4,7 +4,13 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { readOptionalText, readTextFile, writeWhole } from '../../../base/io/file.ts'
-import { releaseLink, type ServicePaths, unitFileOf, unitText } from '../edge/systemd-service.ts'
+import {
+  packagedUnitFile,
+  releaseLink,
+  type ServicePaths,
+  unitFileOf,
+  unitText,
+} from '../edge/systemd-service.ts'
 import { launcherIn, packageIn } from './assemble-release.ts'
 import { propertyOf, runProgram, systemctl } from './run-program.ts'
 
@@ -27,6 +33,24 @@ export async function findService(): Promise<InstalledService | undefined> {
   const paths = (await propertyOf(edgeUnit, 'DropInPaths')).split(' ').filter(Boolean)
   const found = parseService(unit, (await Promise.all(paths.map(path => readTextFile(path)))).join('\n'))
   return existsSync(found.config) ? found : undefined
+}
+
+/** Returns systemd's `ActiveState`. Fault edge/not-upgraded for a masked edge that runs, since it could not restart. */
+export async function stateForUpgrade(): Promise<string> {
+  const state = await propertyOf(edgeUnit, 'ActiveState')
+  if ((await propertyOf(edgeUnit, 'LoadState')) !== 'masked') return state
+  if (state === 'inactive' || state === 'failed') return 'inactive'
+  throw new Fault('edge/not-upgraded', `the service ${edgeUnit} is masked, but still runs`, {
+    hint: 'Stop it or unmask it, and upgrade again.',
+  })
+}
+
+/** Fault edge/not-upgraded if the Debian package has the unit. Only its removal hands the unit over. */
+export function refuseIfPackaged(version: string): void {
+  if (unitFileOf(edgeUnit) !== packagedUnitFile) return
+  throw new Fault('edge/not-upgraded', `going back to ${version} needs the Debian package to be removed`, {
+    hint: `Unmask ${edgeUnit} if it is masked, run \`sudo apt remove inxt\`, and install the earlier release anew.`,
+  })
 }
 
 /** Reverses `unitText`. Fault edge/not-upgraded for any other command, whose options an upgrade would drop. */

@@ -29,6 +29,8 @@ import {
   findService,
   type InstalledService,
   installFiles,
+  refuseIfPackaged,
+  stateForUpgrade,
 } from './installed-service.ts'
 import { healthRoute, isEarlierRelease, requireCurrentPeers, requireWayBack } from './release-order.ts'
 import {
@@ -137,11 +139,12 @@ async function upgradeService(
   ignoreProxy()
   const format = await formatOfFolder(service.data)
   if (release.dataFormat < format) throw newerDataFault(release.version, service.data)
+  if (isEarlierRelease(release.version)) refuseIfPackaged(release.version)
   const { settings } = await readSettingsFile(service.config)
   const own = ownEndpoint(settings)
   offerEdgeSecret(service.data, settings)
   const readStatus = () => callEdge(own, healthRoute).catch(withoutFault)
-  const state = await propertyOf(edgeUnit, 'ActiveState')
+  const state = await stateForUpgrade()
   // A busy edge may miss a request, and without its status any new release that starts would count as healthy.
   const before = await poll({ withinMs: state === 'active' ? 60_000 : 0, pauseMs: 1000 }, readStatus)
   const current = await targetOf(releaseLink)

@@ -24,9 +24,11 @@
         systemctl disable --now inxt-hosting
         {{ inxt_current | quote }}/bin/inxt edge runtime --end-all
       fi
-      rm -f inxt-edge.service inxt-hosting.service
+      rm -f {{ item }}/inxt-edge.service inxt-hosting.service
       systemctl daemon-reload
-    removes: /etc/systemd/system/inxt-edge.service
+    removes: "{{ item }}/inxt-edge.service"
+  # The Debian package keeps the unit in the second folder.
+  loop: [/etc/systemd/system, /usr/lib/systemd/system]
   when: inxt_service == 'systemd'
 
 - name: Unload and delete the AppArmor profile
