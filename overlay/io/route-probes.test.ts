@@ -34,6 +34,8 @@ for (const [pattern, expected, cleanCount] of [
   ['r...x...r...r...', 'fair', 6],
   ['r.rx.r..r.x.rr..', 'lossy', 6],
   ['xxxxxxxxxx.xxxxx', 'lossy'],
+  ['rrrrrrr.........', 'resumed', 6],
+  ['xxxxxrrrrr......', 'resumed'],
   ['xxxxxxxxxxxxxxxx', 'silent'],
 ] as const)
   test(`the probes ${pattern} are ${expected} at any distance`, async t => {

@@ -15,7 +15,7 @@ interface Pace {
 /** TCP repeats a handshake after a second (RFC 6298 §2.1), and data after a round trip and at least 200 ms. */
 const paces = { knocks: { everyMs: 200, lateMs: 800 }, pings: { everyMs: 100, lateMs: 300 } }
 const probeCount = 16
-/** Reached in 96 % of the series if a route loses half its packets one way, and in 0.2 % at 3 % each way. */
+/** Reached in 89 % of the series if a route loses half its packets one way, and in 0.1 % at 3 % each way. */
 const lossyCount = 5
 const fastestMsMax = 5000
 
@@ -52,8 +52,11 @@ export class Series {
     this.first.catch(() => {})
   }
 
-  /** `clean` if the first `cleanCount` answers come without any loss. */
-  async quality(cleanCount = probeCount): Promise<'clean' | 'fair' | 'lossy' | 'silent'> {
+  /**
+   * `clean` if the first `cleanCount` answers come without any loss. `resumed` if many are lost only because the first
+   * are, as at the end of an outage.
+   */
+  async quality(cleanCount = probeCount): Promise<'clean' | 'fair' | 'resumed' | 'lossy' | 'silent'> {
     const { everyMs, lateMs } = this.#pace
     for (; !this.#signal.aborted; await this.#wait(everyMs, this.#signal)) {
       const now = realClock.now()
@@ -65,10 +68,12 @@ export class Series {
       const excessMs = ({ at, tookMs = now - at }: Sent): number => tookMs - fastestMs - lateMs
       const isLost = (one: Sent): boolean => excessMs(one) > one.pausedMs
       const isTimely = this.#sent.map(one => one.tookMs !== undefined && excessMs(one) <= 0)
-      if (this.#sent.filter(isLost).length >= lossyCount) return 'lossy'
+      const lostCount = this.#sent.filter(isLost).length
+      const lostAtFirstCount = this.#sent.findIndex(one => !isLost(one))
+      if (lostCount - lostAtFirstCount >= lossyCount) return 'lossy'
       if (isTimely.length >= cleanCount && isTimely.slice(0, cleanCount).every(Boolean)) return 'clean'
       if (this.#sent.filter(one => one.tookMs !== undefined || isLost(one)).length === probeCount)
-        return 'fair'
+        return lostCount < lossyCount ? 'fair' : 'resumed'
     }
     return 'silent'
   }
