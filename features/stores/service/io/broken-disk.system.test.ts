@@ -16,8 +16,10 @@ import { openTestStores, type TestStore, type TestStoreOptions } from './testing
 
 async function openOnDisk(stack: AsyncDisposableStack, options: Omit<TestStoreOptions, 'settings'>) {
   const parent = tmpdir()
+  // On a real disk, the flushes of the image would wait behind the writes of other tests.
+  const memory = stack.use(await mkdtempDisposable('/dev/shm/inxt-'))
   const { path } = stack.use(await mkdtempDisposable(join(parent, 'inxt-')))
-  const [image, disk] = [join(path, 'image'), join(path, 'disk')]
+  const [image, disk] = [join(memory.path, 'image'), join(path, 'disk')]
   execFileSync('mkfs.ext4', ['-q', '-m', '0', '-b', '4096', image, '64M'])
   execFileSync('mount', ['--mkdir', '-o', 'loop,errors=remount-ro', image, disk])
   process.env['TMPDIR'] = disk
