@@ -9,8 +9,9 @@ import { join } from 'node:path'
 import createIgnoreList from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
-import { fileLimits, tooLarge, unreadable } from '../../base/io/file.ts'
+import { fileLimits, isSystemError, tooLarge, unreadable } from '../../base/io/file.ts'
 import { ignoreMistake, withoutTrailingSpace } from '../ignore-mistake.ts'
+import { isSqliteFile } from './sqlite-files.ts'
 
 export interface SelectionOptions {
   /** Includes names that begin with a dot. */
@@ -70,7 +71,7 @@ const secretNames = new RegExp(
     String.raw`^env\.(local|dev|development|staging|prod|production)$`,
     String.raw`\.(tfstate((\.\d+)?\.backup|\.json)?|tfvars(\.json)?)$|(^|\.)tfplan$`,
     String.raw`^wp-config\.(php(\.txt)?|bak|old)$`,
-    String.raw`^(backup|dump)\.(sql|rdb)$|^db\.sqlite3$`,
+    String.raw`^(backup|dump)\.(sql|rdb)$|^db\.sqlite3$|\.(db|sqlite3?)-(wal|shm|journal)$`,
   ].join('|'),
   'i',
 )
@@ -86,7 +87,10 @@ const keyFileBytesMax = 64 * 1024
 /** Matches PEM and OpenPGP keys, BIND keys, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
-const packedDump = /\.(sql\.((tar\.)?(gz|bz2|xz|zst)|tgz|zip|7z)|(pg)?dump(\.gz)?)$/i
+const packedDump =
+  /\.(sql(ite3?)?\.((tar\.)?(gz|bz2|xz|zst)|tgz|zip|7z)|db\.(gz|bz2|xz|zst|zip)|(pg)?dump(\.gz)?)$/i
+/** SQLite files that are made to be handed out. */
+const mapFormat = /\.(gpkg|mbtiles)$/i
 /** Nobody writes a larger file by hand. */
 const handwrittenBytesMax = 1024 * 1024
 const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
@@ -94,6 +98,7 @@ const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
 /** A schema has no rows, and a page that a crawler has saved as `index.php` has no code. */
 function hasSecretContent({ target: copy, sizeBytes, source }: Candidate): boolean {
   const target = originalOf(copy)
+  if (isSqliteFile(source, sizeBytes)) return !mapFormat.test(target)
   const has = (mark: RegExp): boolean => mark.test(fileText(readFileSync(source)))
   if (/\.(my|p)?sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
   if (/\.(php\d?|phtml|inc)$/i.test(target))
@@ -115,7 +120,13 @@ function createSecretCheck(): (candidate: Candidate) => boolean {
     const name = nameOf(target)
     if (isSecretName(name) || isInSecretFolder(target.slice(0, target.length - name.length))) return true
     if (path !== target && isSecretName(nameOf(path))) return true
-    return !isFolder && hasSecretContent(candidate)
+    try {
+      return !isFolder && hasSecretContent(candidate)
+    } catch (cause) {
+      // Such a file cannot be published either, and may be an ignored one.
+      if (isSystemError(cause) && cause.code === 'EACCES') return false
+      throw unreadable(candidate.source, cause)
+    }
   }
 }
 

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { SelectionOptions } from './excluded-files.ts'
@@ -58,6 +59,9 @@ const secrets = [
   'tfplan',
   'prod.dump.gz',
   'db.sqlite3',
+  'moved.db-wal',
+  'app.sqlite.gz',
+  'app.db.zst',
   'site.sql.tar.gz',
   'backup.sql',
   'shop.sql.gz',
@@ -141,6 +145,24 @@ describe('the files of a site', () => {
     assert.deepEqual(files, Object.keys(published))
     assert.deepEqual(Object.keys(reasons), [...Object.keys(withheld), 'powershell.sql'])
     assert.ok((await scan(top, { include: ['mysql.sql'] })).files.includes('mysql.sql'))
+  })
+
+  test('an SQLite database is left out under any name, with its log', async () => {
+    const published = { 'other.db': 'x'.repeat(4096), 'travel-journal': 'Day 1', travel: 'Plans' }
+    const top = await folder([], published)
+    for (const name of ['app.sqlite', 'data.db', 'data.db.1', 'roads.gpkg']) {
+      using database = new DatabaseSync(join(top, name))
+      database.exec('CREATE TABLE users (password)')
+    }
+    using running = new DatabaseSync(join(top, 'store'))
+    running.exec("PRAGMA journal_mode = WAL; CREATE TABLE users (password); INSERT INTO users VALUES ('a')")
+    await symlink('data.db', join(top, 'latest.bin'))
+    const withheld = ['app.sqlite', 'data.db', 'data.db.1', 'latest.bin', 'store', 'store-shm', 'store-wal']
+    assert.deepEqual(await scan(top), {
+      files: ['other.db', 'roads.gpkg', 'travel', 'travel-journal'],
+      reasons: Object.fromEntries(withheld.map(path => [path, 'secret'])),
+    })
+    assert.ok((await scan(top, { include: ['data.db'] })).files.includes('data.db'))
   })
 
   test('a file is published if it is named, also in a folder that is left out', async () => {
