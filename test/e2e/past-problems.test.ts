@@ -20,9 +20,11 @@ test('the history and the status show a crash and a planned stop, also after rem
     const { problems }: History = JSON.parse((await run('network history --json')).stdout)
     return problems.filter(({ kind }) => kind === 'edge')
   }
-  const untilListed = (what: string, state: string) =>
+  const untilListed = (what: string, state: string, witness?: string) =>
     until(`the history has "${what}"`, 90_000, async () =>
-      (await outages()).find(one => one.what === what && one.state === state),
+      (await outages()).find(
+        one => one.what === what && one.state === state && (!witness || one.seenBy.includes(witness)),
+      ),
     )
   await network.json('ada', `network join ${network.invitation} --as ada`)
   await mkdir(join(folder, 'site'))
@@ -30,7 +32,8 @@ test('the history and the status show a crash and a planned stop, also after rem
   await network.json('ada', 'publish site shop --yes')
 
   process.kill(network.pidOf(killed), 'SIGKILL')
-  await untilListed(`the edge ${killed.address} does not answer`, 'open')
+  // Each edge looks every few seconds by its own timer, so the other one may list the crash first.
+  await untilListed(`the edge ${killed.address} does not answer`, 'open', first.address)
   await network.restart(killed)
   const crash = await untilListed(`the edge ${killed.address} crashed or lost power`, 'ended')
   assert.ok(crash.seenBy.includes(first.address))
