@@ -53,6 +53,7 @@ export async function startPeers(network: MeasuredNetwork): Promise<Record<'ngin
 
 function originServer(folder: string, origin: string): ServerCommand {
   const server = `server { listen ${origin}; root ${folder}/sites/images; location /media/ { expires 1h; }
+    location /pages/ { expires 1h; return 200 '${'x'.repeat(900)}'; }
     location /api/ { add_header Cache-Control no-store; return 200 '${'x'.repeat(900)}'; } }`
   return { name: 'origin', command: 'nginx', words: nginxArgs(folder, 'origin', server) }
 }
@@ -68,7 +69,11 @@ function nginx({ folder, address, origin, certificate }: PeerSetup): ServerComma
     server { ${listen}; server_name texts.inxt; root ${folder}/sites/texts.br; brotli_static on; }
     server { ${listen}; server_name application.inxt function.inxt;
       location /api/ { proxy_pass http://origin; }
-      location /media/ { proxy_pass http://origin; proxy_cache all; } }`
+      location /media/ { proxy_pass http://origin; proxy_cache all; } }
+    server { ${listen}; server_name shielded.inxt; location / { proxy_pass http://shield; proxy_cache all; } }
+    upstream shield { server ${address}:${ports.overlay}; keepalive 256; keepalive_requests 1000000000; }
+    proxy_cache_path ${folder}/nginx-shield keys_zone=shield:10m;
+    server { listen ${address}:${ports.overlay}; location / { proxy_pass http://origin; proxy_cache shield; } }`
   return { name: 'nginx', command: 'nginx', words: nginxArgs(folder, 'peer', servers) }
 }
 

@@ -145,6 +145,7 @@ export class HttpRows {
         ),
         omitsChildren: true,
       },
+      this.#shieldRow(),
       this.#row('visits', 'a new TLS connection and one page', async at => {
         const [page] = await texts()
         return this.#repeated(() => h2load(at, ['-c100', '-n100', this.#url('texts', page!)]))
@@ -184,6 +185,35 @@ export class HttpRows {
           peer: await contender(nginx),
           ...(hasCaddy && { caddy: await contender(caddy) }),
         }
+      },
+    }
+  }
+
+  /** nginx passes each request through two caches too, but without encryption between them. */
+  #shieldRow(): Row {
+    let pageCount = 0
+    const newPages = () => Array.from({ length: 1000 }, () => `/pages/${++pageCount}`)
+    const row = this.#row(
+      'shield',
+      'cacheable pages of 900 bytes, each once, through a shield; both edges',
+      async at => this.#repeated(() => this.#requestOnce(at, 'shielded', newPages())),
+      { hasCaddy: false },
+    )
+    return {
+      ...row,
+      prepare: async () => {
+        const { edge, peer } = await row.prepare()
+        const shield = await this.#network.startShield()
+        await this.#site('shielded', folder => {
+          const origin = `http://${originOf(this.#network)}`
+          writeFileSync(join(folder, 'index.html'), '<!doctype html>\n<title>Application</title>\n')
+          writeFileSync(join(folder, '_redirects'), `/pages/* ${origin}/pages/:splat 200\n`)
+          writeFileSync(
+            join(folder, '_proxy.json'),
+            JSON.stringify({ origins: { [origin]: { shield: shield.address } } }),
+          )
+        })
+        return { edge: Object.assign(edge, { shield }), peer }
       },
     }
   }

@@ -59,13 +59,21 @@ export class MeasuredNetwork implements AsyncDisposable {
   readonly #devnet: Devnet
   readonly #number: number
   readonly #edge: EdgeProcess
+  readonly #shield: EdgeProcess
   #start: (() => Promise<unknown>) | undefined
 
   constructor(devnet: Devnet) {
     this.#devnet = devnet
     this.folder = devnet.folder
-    const options = untuned({ preset: 'internet', inside: ['taskset', '-c', '0'], program: devnet.program })
-    this.#edge = EdgeProcess.adopt(devnet.folder, devnet.edges[0]!, options)
+    const { folder, edges, program } = devnet
+    const onCore = (core: number) =>
+      EdgeProcess.adopt(
+        folder,
+        edges[core]!,
+        untuned({ preset: 'internet', inside: ['taskset', '-c', `${core}`], program }),
+      )
+    this.#edge = onCore(0)
+    this.#shield = onCore(1)
     this.address = devnet.edges[0]!.address
     this.#number = Number(this.address.split('.')[2])
   }
@@ -81,7 +89,8 @@ export class MeasuredNetwork implements AsyncDisposable {
 
   /** Replaces the first edge. `nodeFlags` are for profiling. */
   async startEdge(nodeFlags: readonly string[] = [], moreSettings: readonly string[] = []): Promise<void> {
-    for (const { pid } of this.#devnet.edges.slice(1)) await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
+    for (const { pid } of [this.#shield, this.#devnet.edges[2]!])
+      await run('taskset', ['-a', '-c', '-p', '1', `${pid}`])
     this.#start = () => this.#edge.start([...settings, ...moreSettings], { nodeFlags })
     await this.#start()
   }
@@ -89,6 +98,12 @@ export class MeasuredNetwork implements AsyncDisposable {
   /** Starts the first edge again as `startEdge` did. */
   async restartEdge(): Promise<void> {
     await this.#start!()
+  }
+
+  /** Replaces the second edge by one like the first, but on core 1. */
+  async startShield(nodeFlags: readonly string[] = []): Promise<{ address: string; pid: number }> {
+    await this.#shield.start(settings, { nodeFlags })
+    return { address: this.#shield.plan.address, pid: this.#shield.pid! }
   }
 
   /** Runs a command of `inxt` on this network, and returns its output. */
@@ -122,6 +137,6 @@ export class MeasuredNetwork implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stack.disposeAsync()
-    await this.#edge.stop()
+    await Promise.all([this.#edge.stop(), this.#shield.stop()])
   }
 }

@@ -6,6 +6,8 @@ import { cpuTimeUs, engineTimeUs, mainThreadTimeUs, ownTimeUs } from '../server-
 export interface Contender {
   /** The CPU time of this process and its descendants is measured. */
   readonly pid: number
+  /** A second server that each request passes, whose time is added. */
+  readonly shield?: { readonly pid: number }
   /** Sends the traffic from core 1 for about `seconds`. Returns the number of answers, and throws for a wrong one. */
   drive(seconds: number): Promise<number>
   /** Set if each round begins with a new process, without a warm-up. */
@@ -64,7 +66,8 @@ interface Rounds {
 }
 
 async function measureRound(row: Row, contender: Contender, seconds: number) {
-  const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
+  const timeOf = ({ pid, shield }: Contender): number =>
+    (row.omitsChildren ? ownTimeUs : cpuTimeUs)({ pid }) + (shield ? cpuTimeUs(shield) : 0)
   await contender.restart?.()
   const allBefore = timeOf(contender)
   const mainBefore = mainThreadTimeUs(contender)
