@@ -7,11 +7,12 @@ const allocation = `{
   const kept = []
   for (let i = 0; i < 3e6; i++) kept[i % 3e5] = { list: [i] }
 }`
-const printSemiSpaceMib = `{
+const semiSpaceMib = `(() => {
   const spaces = process.getBuiltinModule('node:v8').getHeapSpaceStatistics()
   const young = spaces.find(one => one.space_name === 'new_space')
-  console.log(Math.round((young.space_used_size + young.space_available_size) / 2 ** 20))
-}`
+  return Math.round((young.space_used_size + young.space_available_size) / 2 ** 20)
+})()`
+const printSemiSpaceMib = `console.log(${semiSpaceMib})`
 
 function sizesPrintedBy(...steps: string[]): number[] {
   const imports = `import { Worker } from 'node:worker_threads'
@@ -31,6 +32,20 @@ test('the young generation that a busy start has grown shrinks, and a burst of w
   )
   assert.ok(startMib! > 12, `the start has only ${startMib} MiB`)
   assert.ok(laterMib! <= 8, `${laterMib} MiB`)
+})
+
+test('the young generation has 8 MiB under a lasting load, and is given back afterwards', () => {
+  const untilChanged = (busyMs: number, pauseMs: number) =>
+    `for (let turn = 0, before = ${semiSpaceMib}; turn < 1000 && ${semiSpaceMib} === before; turn++) {
+      for (const end = performance.now() + ${busyMs}; performance.now() < end; );
+      await new Promise(resolve => setTimeout(resolve, ${pauseMs}))
+    }
+    ${printSemiSpaceMib}`
+  const [load, rest] = [untilChanged(20, 0), untilChanged(0, 100)]
+  assert.deepEqual(
+    sizesPrintedBy('limitHeapGrowth(10)', load, allocation, printSemiSpaceMib, rest, load),
+    [8, 8, 1, 8],
+  )
 })
 
 test('a worker that starts later has a young generation of its full size', () => {

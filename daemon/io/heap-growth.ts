@@ -1,14 +1,12 @@
 // Keeps the memory of an edge small, without flags or variables that an operator must know.
 //
-// V8 would grow the young generation of the main thread to 64 MiB even under a light load. It reads
-// `--max-semi-space-size` only when a thread starts, so we stop all growth after the start instead. Stopping it at a
-// limit does not work: we learn of a collection only in a later turn of the event loop, and one long turn doubles the
-// generation several times.
+// V8 would grow the young generation of the main thread to 64 MiB even under a light load (young-generation.ts).
 
 import { setFlagsFromString } from 'node:v8'
 import { collectAllGarbage, releaseFreedMemory } from '../../base/io/free-memory.ts'
 import { lowerEnginePriority } from '../../base/io/thread-priority.ts'
 import { collectWhenIdle } from './idle-collection.ts'
+import { fitYoungGenerationToLoad } from './young-generation.ts'
 
 const mib = 1024 * 1024
 
@@ -26,10 +24,10 @@ export function prepareHeap(): void {
 }
 
 /** Call it when the start is over. Once these flags are set, V8 rejects all cached code, including that of Node.js. */
-export function limitHeapGrowth(): void {
+export function limitHeapGrowth(lookMs?: number): void {
   // V8 would let the old generation grow to four times its live size.
   setFlagsFromString('--heap-growing-percent=50')
-  if (!isYoungSizeGiven) setFlagsFromString('--semi-space-growth-factor=1')
+  if (!isYoungSizeGiven) fitYoungGenerationToLoad(lookMs)
   // The start has grown the young generation, and V8 sets the limit of the old one only at a collection.
   collectAllGarbage()
   collectWhenIdle(128 * mib)
