@@ -24,6 +24,17 @@ describe('sieve', () => {
     assert.deepEqual(sieve.usage(), { entries: 4, bytes: 4000 })
   })
 
+  test('groups have their own keys, and share the memory', () => {
+    const sieve = sized(4)
+    for (const [value, group] of ['a', 'b', 'c', 'd', 'e'].entries()) sieve.set('key', value, group)
+    assert.ok(sieve.delete('key', 'c'))
+    assert.deepEqual(
+      [undefined, 'a', 'b', 'c', 'd', 'e'].map(group => sieve.get('key', group)),
+      [undefined, undefined, 1, undefined, 3, 4],
+    )
+    assert.deepEqual(sieve.usage(), { entries: 3, bytes: 3000 })
+  })
+
   test('if all entries are marked, the oldest is evicted', () => {
     const sieve = sized(4)
     for (const key of ['a', 'b', 'c', 'd']) {

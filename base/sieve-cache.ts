@@ -5,12 +5,13 @@
 // stays there. Entries that are requested once leave quickly, and popular ones sink into the part of the queue that the
 // hand passes rarely. SIEVE has a hit ratio 6 to 9 points above LRU on web traces, and a hit costs no move.
 
+/** Each `group` has its own keys. Joining it to a key for each look-up would take longer than the look-up. */
 export interface Sieve<Value> {
-  get(key: string): Value | undefined
-  has(key: string): boolean
+  get(key: string, group?: string): Value | undefined
+  has(key: string, group?: string): boolean
   /** Ignores values larger than a quarter of the cache, because one would evict too many others. */
-  set(key: string, value: Value): void
-  delete(key: string): boolean
+  set(key: string, value: Value, group?: string): void
+  delete(key: string, group?: string): boolean
   /** Evicts entries until at most `bytesLeft` bytes remain. */
   shrink(bytesLeft: number): void
   usage(): { entries: number; bytes: number }
@@ -18,6 +19,7 @@ export interface Sieve<Value> {
 
 type Entry<Value> = {
   readonly key: string
+  readonly group: string
   value: Value
   bytes: number
   seen: boolean
@@ -34,7 +36,9 @@ export function createSieve<Value>(options: {
   bytesOf: (value: Value) => number
 }): Sieve<Value> {
   const { bytesMax, bytesOf } = options
-  const entries = new Map<string, Entry<Value>>()
+  const groups = new Map<string, Map<string, Entry<Value>>>()
+  const find = (key: string, group = '') => groups.get(group)?.get(key)
+  let count = 0
   let head: Entry<Value> | undefined
   let tail: Entry<Value> | undefined
   let hand: Entry<Value> | undefined
@@ -46,7 +50,10 @@ export function createSieve<Value>(options: {
     if (entry.older) entry.older.newer = entry.newer
     else tail = entry.newer
     if (hand === entry) hand = entry.newer
+    const entries = groups.get(entry.group)!
     entries.delete(entry.key)
+    if (entries.size === 0) groups.delete(entry.group)
+    count--
     bytes -= entry.bytes
   }
   const evictOne = (): void => {
@@ -60,28 +67,37 @@ export function createSieve<Value>(options: {
   }
 
   return {
-    get(key) {
-      const entry = entries.get(key)
+    get(key, group) {
+      const entry = find(key, group)
       if (entry === undefined) return undefined
       entry.seen = true
       return entry.value
     },
-    has: key => entries.has(key),
-    set(key, value) {
-      const old = entries.get(key)
+    has: (key, group) => find(key, group) !== undefined,
+    set(key, value, group = '') {
+      const old = find(key, group)
       if (old !== undefined) unlink(old)
       const needed = bytesOf(value) + overheadBytes
       if (needed > bytesMax / 4) return
       while (bytes + needed > bytesMax) evictOne()
-      const entry = { key, value, bytes: needed, seen: old !== undefined, newer: undefined, older: head }
+      const entry = {
+        key,
+        group,
+        value,
+        bytes: needed,
+        seen: old !== undefined,
+        newer: undefined,
+        older: head,
+      }
       if (head) head.newer = entry
       head = entry
       tail ??= entry
-      entries.set(key, entry)
+      groups.set(group, (groups.get(group) ?? new Map()).set(key, entry))
+      count++
       bytes += needed
     },
-    delete(key) {
-      const entry = entries.get(key)
+    delete(key, group) {
+      const entry = find(key, group)
       if (entry === undefined) return false
       unlink(entry)
       return true
@@ -89,6 +105,6 @@ export function createSieve<Value>(options: {
     shrink(bytesLeft) {
       while (bytes > Math.max(0, bytesLeft)) evictOne()
     },
-    usage: () => ({ entries: entries.size, bytes }),
+    usage: () => ({ entries: count, bytes }),
   }
 }

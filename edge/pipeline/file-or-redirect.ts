@@ -99,8 +99,10 @@ function addressOf(context: RequestContext): string {
   const { redirects, headers } = required(context, 'rules')
   const host = redirects.isByDomain || headers.isByDomain ? required(context, 'authority').host : ''
   const ignored = redirects.isByQuery ? 0 : required(context, 'target').query.length
-  const style = context.hasAuthService ? 'default-style ' : ''
-  return `${style}${secure ? 'https' : 'http'} ${host} ${target.slice(0, target.length - ignored)}`
+  const path = target.slice(0, target.length - ignored)
+  // No target has a space.
+  if (secure && host === '' && !context.hasAuthService) return path
+  return `${context.hasAuthService ? 'default-style ' : ''}${secure ? 'https' : 'http'} ${host} ${path}`
 }
 
 const titles = {

@@ -36,7 +36,7 @@ export function protectedFiles(
   }
   return (context, next) => {
     const { isForFiles, filesOf, admission } = context.request
-    if (((isForFiles || filesOf) && !admission) || hasOneName(context)) return next(context)
+    if (((isForFiles || filesOf) && !admission) || required(context, 'file').hasOneName) return next(context)
     const set = find(context)
     if (set === 'unknown') return rulesUnknown()
     if (admission) return guardFile(guard, set, { ...context, ...admission }, next)
@@ -47,17 +47,6 @@ export function protectedFiles(
       guard.hidesFiles(context) ? admitted => byVersion(admitted, next) : next,
     )
   }
-}
-
-/** Whether the file was requested by its path, and has no clean URL. */
-function hasOneName(context: RequestContext): boolean {
-  const own = required(context, 'file').segments
-  const requested = required(context, 'target').segments
-  return (
-    own.length === requested.length &&
-    !own.at(-1)?.endsWith('.html') &&
-    own.every((one, i) => one === requested[i])
-  )
 }
 
 function guardFile(

@@ -37,8 +37,8 @@ export const isSubresource = (name: string): boolean => isCode(name) || font.tes
 
 /** Whether a file outlives its version. A wrong guess costs less than with `isHashed`, so more names count. */
 export function isHashedCode(segments: readonly string[]): boolean {
+  if (!isCodeOrFont(segments.at(-1) ?? '')) return false
   const path = segments.join('/')
-  if (!isCodeOrFont(path)) return false
   if (isHashed(segments) || viteHashOf(path) !== undefined) return true
   const text = /[^/][.-](\w{8,64})$/.exec(stemOf(path))?.[1] ?? ''
   return isHex(text) || (/[A-Z]/.test(text) && /\d[A-Za-z]/.test(text))

@@ -31,6 +31,8 @@ export class SiteFile {
   readonly site: Site
   /** The decoded path of the file in the site. */
   readonly segments: readonly string[]
+  /** Whether the file was requested by its path, and has no clean URL. */
+  readonly hasOneName: boolean
   readonly cid: string
   readonly sizeBytes: number
   readonly isCompressible: boolean
@@ -46,8 +48,10 @@ export class SiteFile {
     // The root of a version with private files has a suffix.
     const root = site.root.split('~', 1)[0]!
     const mediaType = changes?.set.find(isContentType)?.[1] ?? found.mediaType
+    const isByPath =
+      found.segments.length === segments.length && found.segments.every((one, i) => one === segments[i])
     // Only the URL that contains the hash may be cached for long, not a URL that a rule maps to it.
-    const isLasting = status === 200 && isHashed(segments) && found.segments.join('/') === segments.join('/')
+    const isLasting = status === 200 && isByPath && isHashed(segments)
     const path = formatPath(found.segments, false)
     const tag = tagOf(cid)
     const own: Field[] = [
@@ -62,6 +66,7 @@ export class SiteFile {
     const fields = changes === undefined ? own.concat(securityFields) : changed(own, securityFields, changes)
     this.site = site
     this.segments = found.segments.map(detachedString)
+    this.hasOneName = isByPath && !segments.at(-1)?.endsWith('.html')
     this.cid = cid
     this.sizeBytes = sizeBytes
     this.isCompressible = isCompressible(mediaType, sizeBytes)

@@ -12,7 +12,7 @@ import { memoryBytesOf, type SiteFile } from './site-file.ts'
 
 /** Enough for about 10,000 files. */
 export const filesBytesDefault = 24 * 1024 * 1024
-/** Enough for about 8,000 paths. */
+/** Enough for about 7,000 paths. */
 const pathsBytesMax = 4 * 1024 * 1024
 /** Longer paths are resolved for each request. */
 const keyCharactersMax = 512
@@ -24,7 +24,7 @@ const marksMax = 65_536
 export class SiteVersions {
   readonly #content: Pick<Content, 'resolve' | 'resolveNow'>
   readonly #files: Sieve<SiteFile>
-  readonly #paths = createSieve<Resolved>({ bytesMax: pathsBytesMax, bytesOf: () => 200 })
+  readonly #paths = createSieve<Resolved>({ bytesMax: pathsBytesMax, bytesOf: () => 300 })
   #clearings = 0
   #marks: Uint8Array | undefined
   #markCount = 0
@@ -41,21 +41,22 @@ export class SiteVersions {
 
   /** `address` contains every part of the URL that the rules of the site depend on. */
   file(site: Site, address: string): SiteFile | undefined {
-    const file = this.#files.get(`${site.label} ${address}`)
+    const file = this.#files.get(address, site.label)
     return file?.site.root === site.root && file.site.sequence === site.sequence ? file : undefined
   }
 
   /** Replaces the file of an earlier version. A file that was found before the last `clear` is not kept. */
   keep(file: SiteFile, address: string, version: string): void {
-    const key = `${file.site.label} ${address}`
-    if (key.length <= keyCharactersMax && version === this.versionOf(file.site) && this.#admits(key))
-      this.#files.set(detachedString(key), file)
+    const { label } = file.site
+    const isCurrent = version === this.versionOf(file.site)
+    if (address.length <= keyCharactersMax && isCurrent && this.#admits(address, label))
+      this.#files.set(detachedString(address), file, label)
   }
 
-  #admits(key: string): boolean {
-    if (this.#files.usage().entries < keptAtOnceMax || this.#files.has(key)) return true
+  #admits(address: string, label: string): boolean {
+    if (this.#files.usage().entries < keptAtOnceMax || this.#files.has(address, label)) return true
     const marks = (this.#marks ??= new Uint8Array(8 * marksMax))
-    const place = (seededHash(key, 0) >>> 0) % marks.length
+    const place = (seededHash(address, seededHash(label, 0)) >>> 0) % marks.length
     if (marks[place] === 1) return true
     if (++this.#markCount % marksMax === 0) marks.fill(0)
     marks[place] = 1
@@ -68,15 +69,14 @@ export class SiteVersions {
     path: string,
     request: { readonly signal: AbortSignal },
   ): Resolved | Promise<Resolved> {
-    const key = `${root}/${path}`
-    const known = this.#paths.get(key)
+    const known = this.#paths.get(path, root)
     if (known !== undefined) return known
     const clearings = this.#clearings
     const content = this.#content
     return andThen(content.resolveNow?.(root, path) ?? content.resolve(root, path, request.signal), found => {
       // Files are kept with their header fields instead.
-      if (found.kind !== 'file' && key.length <= keyCharactersMax && clearings === this.#clearings)
-        this.#paths.set(detachedString(key), found)
+      if (found.kind !== 'file' && path.length <= keyCharactersMax && clearings === this.#clearings)
+        this.#paths.set(detachedString(path), found, detachedString(root))
       return found
     })
   }
