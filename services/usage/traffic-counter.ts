@@ -91,10 +91,20 @@ export interface TrafficCounterOptions {
   readonly send: (report: TrafficReport) => void
 }
 
+/** A request looks its path up once, because a large table is rarely in the processor's cache. */
+interface PathCounts {
+  sentBytes: number
+  /** Requests that are in neither `worked` nor `missing`. */
+  others: number
+  visits: PageVisits | undefined
+}
+
 interface HostCounts {
   readonly host: string
   readonly payer: Payer
   readonly details: RequestDetails
+  /** These become `sent`, `path` and `worked` of the details when they are sent. */
+  readonly paths: Map<string, PathCounts>
   sums: TrafficReport['sums']
   epoch: number
 }
@@ -102,6 +112,8 @@ interface HostCounts {
 /** Visitors choose hosts, paths and addresses, so more than these are reported early. */
 const hostsMax = 5000
 const detailsMax = 50_000
+/** A path usually gives two details: its requests and its bytes. */
+const pathWeight = 2
 /** Anybody can pose as a check, so those of a host beyond this many in one report count as traffic. */
 const checksMax = 50
 const slowMs = 250
@@ -131,7 +143,8 @@ export class TrafficCounter {
     sums.requests++
     sums.bytes += bytes
     const shortPath = path.slice(0, pathLengthMax)
-    if (bytes > 0) this.#add(details.sent, shortPath, bytes)
+    const ofPath = this.#pathCountsOf(counts, shortPath)
+    ofPath.sentBytes += bytes
     let result = departure ? 'abandoned' : cacheResultOf(response)
     if (trace?.waitedMs !== undefined) {
       countWait(sums, trace.waitedMs)
@@ -174,15 +187,16 @@ export class TrafficCounter {
     this.#add(details.results, result)
     this.#add(details.clients, client)
     if (trace?.failedStatus === undefined && isPage(response) && isPlainVisit(path, request)) {
-      const visits = this.#visitsOf(details.worked, path)
+      const visits = (ofPath.visits ??= { requests: 0, anonymousClients: [], isFile: false })
       visits.requests++
       visits.isFile ||= result === 'file'
       const clients = visits.anonymousClients
       const isNew = clients.length < publicClientsMin && !clients.includes(client)
       if (isNew && status === 200 && isAnonymous(request!.fields, trace)) clients.push(client)
-    } else this.#add(status === 404 ? details.missing : details.path, shortPath)
+    } else if (status === 404) this.#add(details.missing, shortPath)
+    else ofPath.others++
     // One large message would hold up both threads.
-    if (sizeOf(details) >= detailsMax / 10) this.#finish(counts)
+    if (sizeOf(counts) >= detailsMax / 10) this.#finish(counts)
     else if (this.#detailCount > detailsMax || this.#hosts.size > hostsMax)
       this.#finish(this.#hosts.values().next().value!)
   }
@@ -192,7 +206,7 @@ export class TrafficCounter {
     const counts = this.#countsOf(host)
     if (counts === undefined) return
     counts.sums.bytes += bytes
-    this.#add(counts.details.sent, path.slice(0, pathLengthMax), bytes)
+    this.#pathCountsOf(counts, path.slice(0, pathLengthMax)).sentBytes += bytes
   }
 
   /** Sends all sums, and the details of this share of the hosts, beginning with the oldest. */
@@ -213,13 +227,13 @@ export class TrafficCounter {
     counts.set(before === undefined ? detachedString(key) : key, (before ?? 0) + amount)
   }
 
-  #visitsOf(pages: RequestDetails['worked'], path: string): PageVisits {
-    let visits = pages.get(path)
-    if (visits === undefined) {
-      this.#detailCount++
-      pages.set(detachedString(path), (visits = { requests: 0, anonymousClients: [], isFile: false }))
+  #pathCountsOf({ paths }: HostCounts, path: string): PathCounts {
+    let counts = paths.get(path)
+    if (counts === undefined) {
+      this.#detailCount += pathWeight
+      paths.set(detachedString(path), (counts = { sentBytes: 0, others: 0, visits: undefined }))
     }
-    return visits
+    return counts
   }
 
   #countsOf(host: string): HostCounts | undefined {
@@ -242,14 +256,20 @@ export class TrafficCounter {
       symptoms: noSymptoms(),
       errors: 0,
     }
-    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details }
+    const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details, paths: new Map() }
     this.#hosts.set(counts.host, counts)
     return counts
   }
 
-  #finish({ host, payer, sums, details }: HostCounts): void {
+  #finish(counts: HostCounts): void {
+    const { host, payer, sums, details, paths } = counts
     this.#hosts.delete(host)
-    this.#detailCount -= sizeOf(details)
+    this.#detailCount -= sizeOf(counts)
+    for (const [path, { sentBytes, others, visits }] of paths) {
+      if (sentBytes > 0) details.sent.set(path, sentBytes)
+      if (others > 0) details.path.set(path, others)
+      if (visits !== undefined) details.worked.set(path, visits)
+    }
     this.#options.send({ ...payer, host, sums, details })
   }
 }
@@ -312,25 +332,8 @@ function failsVisitor({ status, fields }: IngressResponse, request: Parameters<O
   return fieldValue(request?.fields ?? [], 'user-agent') !== smokeTestAgent
 }
 
-const sizeOf = ({
-  results,
-  path,
-  worked,
-  missing,
-  failed,
-  sent,
-  slow,
-  clients,
-  miss,
-  pages,
-}: RequestDetails): number =>
-  results.size +
-  path.size +
-  worked.size +
-  missing.size +
-  failed.size +
-  sent.size +
-  slow.size +
-  clients.size +
-  miss.size +
-  pages.size
+function sizeOf({ details, paths }: HostCounts): number {
+  const { results, missing, failed, slow, clients, miss, pages } = details
+  const others = results.size + missing.size + failed.size + slow.size + clients.size + miss.size + pages.size
+  return pathWeight * paths.size + others
+}
