@@ -124,8 +124,9 @@ export function withRequestId(response: IngressResponse, id: string): IngressRes
     body = copy
   }
   // A function or origin may pass on the id of another request.
-  const fields = response.fields.filter(([name]) => !isNamed(name, 'x-inxt-request-id'))
-  return { ...response, body, fields: [...fields, ['X-Inxt-Request-Id', id]] }
+  const fields = response.fields.filter(field => !isNamed(field[0], 'x-inxt-request-id'))
+  fields.push(['X-Inxt-Request-Id', id])
+  return { ...response, body, fields }
 }
 
 export function escapeHtml(text: string): string {

@@ -221,8 +221,10 @@ const notIndexed = new Set([
   'last-modified',
   'location',
   'set-cookie',
+  'x-inxt-request-id',
   'x-ipfs-path',
   'x-ipfs-roots',
+  'x-request-id',
 ])
 
 /** Returns how the fields of a name are sent. */
