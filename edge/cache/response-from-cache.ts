@@ -3,7 +3,6 @@
 // Age and Cache-Status (RFC 9211) are added. A single range can be read while the body still arrives, if its length is
 // known; several ranges only from a complete body.
 
-import { memoized } from '../semantics/memoized.ts'
 import {
   emptyResponse,
   type Field,
@@ -37,12 +36,17 @@ export function cacheStatus(name: string, how: CacheOutcome, ttlMs?: number): st
   return `${name}; fwd=${how.fwd}${status}${flags}${ttl}`
 }
 
-/** A field that is the same object as in the last response is not validated and encoded again. */
-const statusField = memoized((value): Field => ['Cache-Status', value])
+export type Fwd = Extract<CacheOutcome, { fwd: string }>['fwd']
 
-/** RFC 9211 §2: the cache nearest to the origin comes first. */
-export function withCacheStatus(fields: readonly Field[], value: string): Field[] {
-  return [...fields, statusField(value)]
+/** A field that is the same object as in the last response is not validated and encoded again. */
+let last: { name: string; fwd: Fwd; status: number; field: Field } | undefined
+
+/** For a response that is not stored. RFC 9211 §2: the cache nearest to the origin comes first. */
+export function withCacheStatus(response: IngressResponse, name: string, fwd: Fwd): IngressResponse {
+  const { status } = response
+  if (last?.name !== name || last.fwd !== fwd || last.status !== status)
+    last = { name, fwd, status, field: ['Cache-Status', cacheStatus(name, { fwd, fwdStatus: status })] }
+  return { ...response, fields: [...response.fields, last.field] }
 }
 
 export function responseFromStored(

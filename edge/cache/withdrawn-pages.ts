@@ -64,6 +64,7 @@ export class WithdrawnPages {
     const { status, fields } = response
     if (!isSuccess(status) && !isRefusal(status) && !isRemoval(status)) return undefined
     if (isSuccess(status) && this.#isWithdrawnSince(key, before)) store.invalidate(key)
+    if (isSuccess(status) && isPersonal(request)) return undefined
     const isToHttps =
       !request.secure && isRedirect(status) && /^https:/i.test(fieldValue(fields, 'location') ?? '')
     const keys = isToHttps ? [key] : [key, otherKey]
@@ -89,7 +90,6 @@ export class WithdrawnPages {
     const { store, hints, now } = this.#options
     const { status } = response
     const isOfUser = isPersonal(request)
-    if (isSuccess(status) && isOfUser) return false
     // A copy that is kept only for revalidation needs no lifetime.
     const isTaken = (copy: Head): boolean =>
       !isSuccess(status) || isOffered(copy, request) || forbidsStoring(controlOf(response.fields))

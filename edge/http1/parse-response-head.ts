@@ -33,10 +33,19 @@ interface KnownName {
   last: Field | undefined
 }
 
-const nameOf = memoized((name): KnownName => {
+const knownNameOf = memoized((name): KnownName => {
   if (kindOfName(name) === 'malformed') throw invalidField()
   return { name, key: framingNames.find(one => one === name.toLowerCase()), last: undefined }
 })
+
+/** An origin sends its fields in one order, and comparing a new string takes a quarter of the time of a look-up. */
+const lastNames = new Array<KnownName | undefined>(32).fill(undefined)
+
+function nameAt(place: number, name: string): KnownName {
+  if (place >= lastNames.length) return knownNameOf(name)
+  const last = lastNames[place]
+  return last?.name === name ? last : (lastNames[place] = knownNameOf(name))
+}
 
 const repeatedCharactersMax = 256
 
@@ -61,7 +70,7 @@ export function parseResponseHead(text: string): ResponseHead {
     const colon = text.indexOf(':', start)
     end = endOfLine(text, start)
     if (colon === -1 || colon > end) throw invalidField()
-    const known = nameOf(text.slice(start, colon))
+    const known = nameAt(fields.length, text.slice(start, colon))
     const field = fieldOf(known, trimmed(text, colon + 1, end))
     const { key } = known
     const value = field[1]

@@ -29,7 +29,7 @@ import {
 import { freshnessOf } from '../cache/response-age.ts'
 import {
   type CacheOutcome,
-  cacheStatus,
+  type Fwd,
   responseFromStored,
   withCacheStatus,
 } from '../cache/response-from-cache.ts'
@@ -376,12 +376,9 @@ class CacheRequest implements CacheRead {
   }
 
   #withStatus(response: IngressResponse, fwd: Fwd): IngressResponse {
-    const status = cacheStatus(this.#cache.name, { fwd, fwdStatus: response.status })
-    return { ...response, fields: withCacheStatus(response.fields, status) }
+    return withCacheStatus(response, this.#cache.name, fwd)
   }
 }
-
-type Fwd = Extract<CacheOutcome, { fwd: string }>['fwd']
 
 interface CacheAddress {
   /** The origin as the client named it and as the edge names it, and the alias of the path, separated by spaces. */
