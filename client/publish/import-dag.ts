@@ -2,6 +2,8 @@
 //
 // For the same reason no file can be left out or corrected. So a secret or an invalid rule stops the import.
 
+import { posix } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
@@ -9,9 +11,11 @@ import { typedLine } from '../../base/io/shell.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
+import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
 import { isSecretName } from '../../content/io/excluded-files.ts'
+import { isDatabaseCopy, mayBeDatabase, sqliteHeader } from '../../content/io/sqlite-files.ts'
 import { requireSiteRoot } from '../../content/ipfs/site-root.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
@@ -25,7 +29,7 @@ import { type BlockSource, findFoldersWithoutIndex, type ImportedSite } from './
 import { readAccess } from './version-access.ts'
 
 export interface DagImportOptions {
-  /** Paths to publish although their names suggest secrets. `all` is for content that is public anyway. */
+  /** Paths to publish although they look like secrets. `all` is for content that is public anyway. */
   readonly include: readonly string[] | 'all'
   /** Errors in the rule files become notes. */
   readonly skipUnsupported: boolean
@@ -46,7 +50,14 @@ export async function importDag(
   await requireSiteRoot(get, root)
   const dag = await steps.step(`verified all blocks of ${formatCid(root)}`, () => readDag(source))
   const { sizes, folders, brokenLinks } = await listFiles(dag, source)
-  refuseSecrets([...folders, ...sizes.keys()], options.include)
+  const { include } = options
+  if (include !== 'all') {
+    const named = [...folders, ...sizes.keys()].filter(path => isSecretName(posix.basename(path)))
+    const databases = (await findDatabases(source, sizes)).filter(
+      path => !include.includes(posix.dirname(path)),
+    )
+    refuseSecrets([...new Set([...named, ...databases])].filter(path => !include.includes(path)))
+  }
   if ((await readAccess(get, root)).keyId !== undefined)
     throw new Fault('content/unsupported', 'the code of this site is encrypted for the edges of one name', {
       hint: 'Publish the folder of the site, or use `inxt promote` under the name that it had.',
@@ -127,9 +138,20 @@ async function listFiles({ fileSizes, get }: Dag, { root }: DagSource) {
   return { sizes, folders, brokenLinks }
 }
 
-function refuseSecrets(paths: readonly string[], include: DagImportOptions['include']): void {
-  if (include === 'all') return
-  const secrets = paths.filter(path => isSecretName(path.split('/').at(-1)!) && !include.includes(path))
+async function findDatabases({ root, get }: DagSource, sizes: ImportedSite['sizes']): Promise<string[]> {
+  const hasHeader = async (path: string): Promise<boolean> => {
+    const found = await resolvePath(get, root, path)
+    const start = found.kind === 'file' && readFile({ get, cid: found.cid, end: sqliteHeader.length })
+    return start && sqliteHeader.equals(await buffer(start))
+  }
+  const databases: string[] = []
+  for (const [path, { sizeBytes }] of sizes)
+    if (isDatabaseCopy(path) || (mayBeDatabase(path, sizeBytes) && (await hasHeader(path))))
+      databases.push(path)
+  return databases
+}
+
+function refuseSecrets(secrets: readonly string[]): void {
   if (secrets.length === 0) return
   const options = secrets.slice(0, shownMax).flatMap(path => ['--include', path])
   throw new Fault('publish/discloses', `the site contains ${secrets.slice(0, shownMax).join(', ')}`, {

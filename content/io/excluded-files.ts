@@ -5,7 +5,7 @@
 // syntax of .gitignore.
 
 import { readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import createIgnoreList from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
@@ -71,7 +71,7 @@ const secretNames = new RegExp(
     String.raw`^env\.(local|dev|development|staging|prod|production)$`,
     String.raw`\.(tfstate((\.\d+)?\.backup|\.json)?|tfvars(\.json)?)$|(^|\.)tfplan$`,
     String.raw`^wp-config\.(php(\.txt)?|bak|old)$`,
-    String.raw`^(backup|dump)\.(sql|rdb)$|^db\.sqlite3$|\.(db|sqlite3?)-(wal|shm|journal)$`,
+    String.raw`^(backup|dump)\.(sql|rdb)$|^db\.sqlite3$`,
   ].join('|'),
   'i',
 )
@@ -87,10 +87,7 @@ const keyFileBytesMax = 64 * 1024
 /** Matches PEM and OpenPGP keys, BIND keys, and Ethereum wallets. */
 const privateKeyMark = /-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^Private-key-format: |"kdfparams"\s*:/
 
-const packedDump =
-  /\.(sql(ite3?)?\.((tar\.)?(gz|bz2|xz|zst)|tgz|zip|7z)|db\.(gz|bz2|xz|zst|zip)|(pg)?dump(\.gz)?)$/i
-/** SQLite files that are made to be handed out. */
-const mapFormat = /\.(gpkg|mbtiles)$/i
+const packedDump = /\.(sql\.((tar\.)?(br|gz|bz2|xz|zst)|tgz|zip|7z)|(pg)?dump(\.gz)?)$/i
 /** Nobody writes a larger file by hand. */
 const handwrittenBytesMax = 1024 * 1024
 const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
@@ -98,7 +95,6 @@ const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
 /** A schema has no rows, and a page that a crawler has saved as `index.php` has no code. */
 function hasSecretContent({ target: copy, sizeBytes, source }: Candidate): boolean {
   const target = originalOf(copy)
-  if (isSqliteFile(source, sizeBytes)) return !mapFormat.test(target)
   const has = (mark: RegExp): boolean => mark.test(fileText(readFileSync(source)))
   if (/\.(my|p)?sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
   if (/\.(php\d?|phtml|inc)$/i.test(target))
@@ -120,13 +116,7 @@ function createSecretCheck(): (candidate: Candidate) => boolean {
     const name = nameOf(target)
     if (isSecretName(name) || isInSecretFolder(target.slice(0, target.length - name.length))) return true
     if (path !== target && isSecretName(nameOf(path))) return true
-    try {
-      return !isFolder && hasSecretContent(candidate)
-    } catch (cause) {
-      // Such a file cannot be published either, and may be an ignored one.
-      if (isSystemError(cause) && cause.code === 'EACCES') return false
-      throw unreadable(candidate.source, cause)
-    }
+    return !isFolder && hasSecretContent(candidate)
   }
 }
 
@@ -156,16 +146,27 @@ export function createSelection(folder: string, options: SelectionOptions): Sele
   const isIgnored = createIgnoreCheck(patterns, readIgnoreFile(folder))
   const isSecret = createSecretCheck()
   const included = new Set(include.map(path => path.replace(/^(\.?\/)+|\/+$/g, '')))
+  // Naming the folder is enough, because builds give a database a new name with each change.
+  const isWithheldDatabase = ({ path, isFolder, source, sizeBytes }: Candidate): boolean =>
+    !isFolder && isSqliteFile(source, sizeBytes) && !included.has(posix.dirname(path))
+  const otherReason = ({ path, isFolder }: Candidate): SkipReason | undefined => {
+    const isInIncluded = included.size > 0 && [...included].some(one => path.startsWith(`${one}/`))
+    if (!isInIncluded && isIgnored(isFolder ? `${path}/` : path)) return 'ignored'
+    const name = nameOf(path)
+    return !hidden && name.startsWith('.') && name !== '.well-known' ? 'hidden' : undefined
+  }
   return {
     isIncluded: path => included.has(path),
     isOmitted: path => omitted.length > 0 && omissions.ignores(path),
     reasonToSkip(candidate) {
-      const { path, isFolder } = candidate
-      if (isSecret(candidate)) return 'secret'
-      const isInIncluded = included.size > 0 && [...included].some(one => path.startsWith(`${one}/`))
-      if (!isInIncluded && isIgnored(isFolder ? `${path}/` : path)) return 'ignored'
-      const name = nameOf(path)
-      return !hidden && name.startsWith('.') && name !== '.well-known' ? 'hidden' : undefined
+      try {
+        return isSecret(candidate) || isWithheldDatabase(candidate) ? 'secret' : otherReason(candidate)
+      } catch (cause) {
+        // A file that is left out anyway may be locked, or gone. One without permission cannot be published either.
+        const reason = otherReason(candidate)
+        if (reason !== undefined || (isSystemError(cause) && cause.code === 'EACCES')) return reason
+        throw unreadable(candidate.source, cause)
+      }
     },
     leadsToIncluded: path => [...included].some(one => one.startsWith(`${path}/`)),
   }

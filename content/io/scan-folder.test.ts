@@ -62,6 +62,7 @@ const secrets = [
   'moved.db-wal',
   'app.sqlite.gz',
   'app.db.zst',
+  'app.db3.tar.gz',
   'site.sql.tar.gz',
   'backup.sql',
   'shop.sql.gz',
@@ -149,7 +150,7 @@ describe('the files of a site', () => {
 
   test('an SQLite database is left out under any name, with its log', async () => {
     const published = { 'other.db': 'x'.repeat(4096), 'travel-journal': 'Day 1', travel: 'Plans' }
-    const top = await folder([], published)
+    const top = await folder(['store.br'], published)
     for (const name of ['app.sqlite', 'data.db', 'data.db.1', 'roads.gpkg']) {
       using database = new DatabaseSync(join(top, name))
       database.exec('CREATE TABLE users (password)')
@@ -157,12 +158,29 @@ describe('the files of a site', () => {
     using running = new DatabaseSync(join(top, 'store'))
     running.exec("PRAGMA journal_mode = WAL; CREATE TABLE users (password); INSERT INTO users VALUES ('a')")
     await symlink('data.db', join(top, 'latest.bin'))
-    const withheld = ['app.sqlite', 'data.db', 'data.db.1', 'latest.bin', 'store', 'store-shm', 'store-wal']
+    const withheld = [
+      'app.sqlite',
+      'data.db',
+      'data.db.1',
+      'latest.bin',
+      'store',
+      'store-shm',
+      'store-wal',
+      'store.br',
+    ]
     assert.deepEqual(await scan(top), {
       files: ['other.db', 'roads.gpkg', 'travel', 'travel-journal'],
       reasons: Object.fromEntries(withheld.map(path => [path, 'secret'])),
     })
     assert.ok((await scan(top, { include: ['data.db'] })).files.includes('data.db'))
+  })
+
+  test('naming a folder publishes the databases directly in it, but no other secret', async () => {
+    const top = await folder(['repodata/.env', 'repodata/1f3a-primary.sqlite.bz2', 'repodata/old/app.db.gz'])
+    assert.deepEqual(await scan(top, { include: ['repodata'] }), {
+      files: ['repodata/1f3a-primary.sqlite.bz2'],
+      reasons: { 'repodata/.env': 'secret', 'repodata/old/app.db.gz': 'secret' },
+    })
   })
 
   test('a file is published if it is named, also in a folder that is left out', async () => {
