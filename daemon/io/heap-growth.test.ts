@@ -16,6 +16,7 @@ const printSemiSpaceMib = `console.log(${semiSpaceMib})`
 
 function sizesPrintedBy(...steps: string[]): number[] {
   const imports = `import { Worker } from 'node:worker_threads'
+    import { delay } from '${new URL('../../base/io/clock.ts', import.meta.url)}'
     import { limitHeapGrowth, prepareHeap } from '${new URL('./heap-growth.ts', import.meta.url)}'`
   const program = [imports, 'prepareHeap()', ...steps].join('\n')
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
@@ -38,7 +39,7 @@ test('the young generation has 8 MiB under a lasting load, and is given back aft
   const untilChanged = (busyMs: number, pauseMs: number) =>
     `for (let turn = 0, before = ${semiSpaceMib}; turn < 1000 && ${semiSpaceMib} === before; turn++) {
       for (const end = performance.now() + ${busyMs}; performance.now() < end; );
-      await new Promise(resolve => setTimeout(resolve, ${pauseMs}))
+      await delay(${pauseMs})
     }
     ${printSemiSpaceMib}`
   const [load, rest] = [untilChanged(20, 0), untilChanged(0, 100)]

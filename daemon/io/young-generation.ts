@@ -10,7 +10,7 @@ import { collectAllGarbage } from '../../base/io/free-memory.ts'
 /** Size of each half, as in a worker. */
 const busyMib = 8
 /** Utilisation of the event loop. */
-const share = { busy: 0.2, idle: 0.1 }
+const share = { busy: 0.2, idle: 0.05 }
 /** A burst, such as one publication, is over before the memory would pay. */
 const busyLooksMin = 2
 /** Shrinking takes a full collection, which a short pause of the load is not worth. */
