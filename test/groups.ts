@@ -52,6 +52,8 @@ const unitGroups = [
   /^test\/file-limits\./,
   // Measures the heap, which would shrink meanwhile as the code of earlier tests is freed.
   /^resolver\/changes\/memory-of-change\./,
+  // Counts calls, for which V8 discards all optimised code.
+  /^test\/request-cost\./,
   // Needs a process in which no other test has read the settings of an edge.
   /^client\/server\/own-edge-file\./,
 ]

@@ -103,7 +103,7 @@ interface HostCounts {
   readonly host: string
   readonly payer: Payer
   readonly details: RequestDetails
-  /** These become `sent`, `path` and `worked` of the details when they are sent. */
+  /** The source of `sent`, `path` and `worked` in a report. */
   readonly paths: Map<string, PathCounts>
   sums: TrafficReport['sums']
   epoch: number

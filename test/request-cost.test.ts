@@ -6,18 +6,19 @@ import { once } from 'node:events'
 import { connect, type IncomingHttpHeaders } from 'node:http2'
 import { Session } from 'node:inspector/promises'
 import { type TestContext, test } from 'node:test'
-import { utf8 } from '../../base/bytes.ts'
-import { silentLog } from '../../base/io/log.ts'
-import { createTestCertificate } from '../../base/io/testing-certificate.ts'
-import { createMeter } from '../../base/meter.ts'
-import { describeRequest } from '../../services/request-log/describe-request.ts'
-import { RequestSampler } from '../../services/request-log/request-sampler.ts'
-import { TrafficCounter } from '../../services/usage/traffic-counter.ts'
-import type { Content } from '../dependencies.ts'
-import { serveHttp } from './server.ts'
-import { startEdge, startOrigin } from './testing-proxy.ts'
+import { utf8 } from '../base/bytes.ts'
+import { silentLog } from '../base/io/log.ts'
+import { createTestCertificate } from '../base/io/testing-certificate.ts'
+import { createMeter } from '../base/meter.ts'
+import type { Content } from '../edge/dependencies.ts'
+import { serveHttp } from '../edge/io/server.ts'
+import { startEdge, startOrigin } from '../edge/io/testing-proxy.ts'
+import { describeRequest } from '../services/request-log/describe-request.ts'
+import { RequestSampler } from '../services/request-log/request-sampler.ts'
+import { TrafficCounter } from '../services/usage/traffic-counter.ts'
 
-const ownSource = new URL('../../', import.meta.url).href
+// Test inputs: none
+const ownSource = new URL('../', import.meta.url).href
 const batchSize = 50
 
 const browserFields = {
