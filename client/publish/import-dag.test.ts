@@ -22,3 +22,20 @@ test('an import stops at an SQLite database of any name, unless it or its folder
   })
   assert.equal((await importTree(tree, ['store', 'old'])).files, 4)
 })
+
+test('an import stops at dumps, PHP code and private keys, but not at a schema or a certificate', async () => {
+  const secrets = {
+    'config.php': '<?php $password = "a";',
+    'server.key': '-----BEGIN EC PRIVATE KEY-----\nMHc',
+    'shop.sql': `${'-- a comment\n'.repeat(200)}INSERT INTO users VALUES (1);`,
+    'shop.sql.gz': 'a',
+  }
+  const tree = {
+    ...secrets,
+    'root.pem': '-----BEGIN CERTIFICATE-----',
+    'schema.sql': 'CREATE TABLE a (b);',
+    LICENSE: '',
+  }
+  await assert.rejects(importTree(tree), { message: `the site contains ${Object.keys(secrets).join(', ')}` })
+  assert.equal((await importTree(tree, Object.keys(secrets))).files, 7)
+})

@@ -2,20 +2,14 @@
 //
 // For the same reason no file can be left out or corrected. So a secret or an invalid rule stops the import.
 
-import { posix } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
-import { typedLine } from '../../base/io/shell.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
-import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
-import { isSecretName } from '../../content/io/excluded-files.ts'
-import { isDatabaseCopy, mayBeDatabase, sqliteHeader } from '../../content/io/sqlite-files.ts'
 import { requireSiteRoot } from '../../content/ipfs/site-root.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
@@ -26,6 +20,7 @@ import type { DagSource } from '../io/ipfs-source.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Steps } from '../operations/progress.ts'
 import { type BlockSource, findFoldersWithoutIndex, type ImportedSite } from './hash-folder.ts'
+import { refuseSecrets } from './imported-secrets.ts'
 import { readAccess } from './version-access.ts'
 
 export interface DagImportOptions {
@@ -50,14 +45,7 @@ export async function importDag(
   await requireSiteRoot(get, root)
   const dag = await steps.step(`verified all blocks of ${formatCid(root)}`, () => readDag(source))
   const { sizes, folders, brokenLinks } = await listFiles(dag, source)
-  const { include } = options
-  if (include !== 'all') {
-    const named = [...folders, ...sizes.keys()].filter(path => isSecretName(posix.basename(path)))
-    const databases = (await findDatabases(source, sizes)).filter(
-      path => !include.includes(posix.dirname(path)),
-    )
-    refuseSecrets([...new Set([...named, ...databases])].filter(path => !include.includes(path)))
-  }
+  if (options.include !== 'all') await refuseSecrets(get, { sizes, folders }, options.include)
   if ((await readAccess(get, root)).keyId !== undefined)
     throw new Fault('content/unsupported', 'the code of this site is encrypted for the edges of one name', {
       hint: 'Publish the folder of the site, or use `inxt promote` under the name that it had.',
@@ -115,7 +103,7 @@ async function readDag({ root, get }: DagSource): Promise<Dag> {
 }
 
 async function listFiles({ fileSizes, get }: Dag, { root }: DagSource) {
-  const sizes = new Map<string, { readonly sizeBytes: number }>()
+  const sizes = new Map<string, { readonly cid: CID; readonly sizeBytes: number }>()
   const folders: string[] = []
   const brokenLinks: string[] = []
   let entries = 0
@@ -123,10 +111,10 @@ async function listFiles({ fileSizes, get }: Dag, { root }: DagSource) {
     if (++entries > entriesMax)
       throw new Fault('bytes/too-large', `the site has more than ${entriesMax} paths`)
     const sizeBytes = fileSizes.get(formatCid(cid))
-    if (sizeBytes !== undefined) return void sizes.set(path || 'index.html', { sizeBytes })
+    if (sizeBytes !== undefined) return void sizes.set(path || 'index.html', { cid, sizeBytes })
     if (decodeNode(cid, await get(cid)).kind === 'symlink') {
       const target = await resolvePath(get, root, path)
-      if (target.kind === 'file') sizes.set(path, { sizeBytes: target.sizeBytes })
+      if (target.kind === 'file') sizes.set(path, { cid: target.cid, sizeBytes: target.sizeBytes })
       else if (target.kind === 'missing') brokenLinks.push(path)
       return
     }
@@ -136,28 +124,6 @@ async function listFiles({ fileSizes, get }: Dag, { root }: DagSource) {
   }
   await add('', root)
   return { sizes, folders, brokenLinks }
-}
-
-async function findDatabases({ root, get }: DagSource, sizes: ImportedSite['sizes']): Promise<string[]> {
-  const hasHeader = async (path: string): Promise<boolean> => {
-    const found = await resolvePath(get, root, path)
-    const start = found.kind === 'file' && readFile({ get, cid: found.cid, end: sqliteHeader.length })
-    return start && sqliteHeader.equals(await buffer(start))
-  }
-  const databases: string[] = []
-  for (const [path, { sizeBytes }] of sizes)
-    if (isDatabaseCopy(path) || (mayBeDatabase(path, sizeBytes) && (await hasHeader(path))))
-      databases.push(path)
-  return databases
-}
-
-function refuseSecrets(secrets: readonly string[]): void {
-  if (secrets.length === 0) return
-  const options = secrets.slice(0, shownMax).flatMap(path => ['--include', path])
-  throw new Fault('publish/discloses', `the site contains ${secrets.slice(0, shownMax).join(', ')}`, {
-    meaning: 'Such files usually hold secrets, and an import cannot leave them out. Nothing was sent.',
-    hint: `Add the site to IPFS again without them. If everybody may read them, add ${typedLine(options)}.`,
-  })
 }
 
 async function readRules(

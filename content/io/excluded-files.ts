@@ -92,15 +92,21 @@ const packedDump = /\.(sql\.((tar\.)?(br|gz|bz2|xz|zst)|tgz|zip|7z)|(pg)?dump(\.
 const handwrittenBytesMax = 1024 * 1024
 const rowsMark = /(^|;)[ \t]*(INSERT\s|REPLACE\s+INTO\b)|\bFROM stdin;/im
 
-/** A schema has no rows, and a page that a crawler has saved as `index.php` has no code. */
-function hasSecretContent({ target: copy, sizeBytes, source }: Candidate): boolean {
-  const target = originalOf(copy)
-  const has = (mark: RegExp): boolean => mark.test(fileText(readFileSync(source)))
-  if (/\.(my|p)?sql$/i.test(target)) return sizeBytes > handwrittenBytesMax || has(rowsMark)
-  if (/\.(php\d?|phtml|inc)$/i.test(target))
-    return sizeBytes <= handwrittenBytesMax && has(/<\?(php\b|=|\s)/i)
-  if (packedDump.test(target)) return true
-  return sizeBytes <= keyFileBytesMax && mayBePrivateKey.test(target) && has(privateKeyMark)
+/**
+ * Returns whether a file is secret, or the pattern that its text has if so. A schema has no rows, and a page that a
+ * crawler has saved as `index.php` has no code.
+ */
+export function secretMarkOf(copy: string, sizeBytes: number): RegExp | boolean {
+  const path = originalOf(copy)
+  if (/\.(my|p)?sql$/i.test(path)) return sizeBytes > handwrittenBytesMax || rowsMark
+  if (/\.(php\d?|phtml|inc)$/i.test(path)) return sizeBytes <= handwrittenBytesMax && /<\?(php\b|=|\s)/i
+  if (packedDump.test(path)) return true
+  return sizeBytes <= keyFileBytesMax && mayBePrivateKey.test(path) && privateKeyMark
+}
+
+function hasSecretContent({ target, sizeBytes, source }: Candidate): boolean {
+  const mark = secretMarkOf(target, sizeBytes)
+  return typeof mark === 'boolean' ? mark : mark.test(fileText(readFileSync(source)))
 }
 
 /** Checks the target too: a link with a harmless name would publish a secret otherwise. */

@@ -1,4 +1,4 @@
-// Recognises an SQLite database under any name, and the files beside it that have its rows
+// Recognises an SQLite database under any name, with its logs and compressed copies
 // (https://sqlite.org/fileformat2.html).
 
 import { closeSync, openSync, readSync } from 'node:fs'
